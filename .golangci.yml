@@ -138,7 +138,7 @@ linters:
             - "!**/cmd/internal/bench/clients_tables.go"
             - "!**/internal/forest/foresttest/*.go"
             # An import simulates rounding errors from a fixed seed. Members draw nothing from it.
-            - "!**/cmd/internal/author/importer/sealed.go"
+            - "!**/cmd/internal/author/importer/draft/sealed.go"
             - "!**/internal/seal/blind/scheme.go"
           deny:
             - pkg: math/rand/v2

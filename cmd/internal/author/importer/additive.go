@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -21,7 +22,7 @@ import (
 // ONNX graph, and shares those from the ensemble on.
 type additiveImport struct {
 	// Job is the job for a method of trees, and Ensemble has the model's terms as trees.
-	Job      *Job
+	Job      *draft.Job
 	Ensemble *ensemble
 
 	*inputs.AdditiveTable
@@ -183,8 +184,8 @@ func (a *additiveImport) evaluate() *split.View {
 
 	empty := &onnx.Model{Outputs: []onnx.Value{{Name: m.Target, Labels: m.Labels}}}
 	return &split.View{
-		Whole: empty, Model: empty, Values: map[string]*onnx.Tensor{scoreVector: scores},
-		Ending:  split.Ending{Scores: scoreVector, Steps: m.Steps, Classes: m.Labels},
+		Whole: empty, Model: empty, Values: map[string]*onnx.Tensor{draft.ScoreVector: scores},
+		Ending:  split.Ending{Scores: draft.ScoreVector, Steps: m.Steps, Classes: m.Labels},
 		File:    split.Outputs{Numbers: numbers},
 		Numeric: m.Labels == nil,
 	}
@@ -211,17 +212,17 @@ func (a *additiveImport) prepareJob(v *split.View) error {
 		return err
 	}
 
-	job, err := NewJob(v, t, o)
+	job, err := draft.NewJob(v, t, o)
 	if err != nil {
 		return err
 	}
 	if a.givesCodes() {
-		if err := a.addReasonCodes(a.Ensemble, job.judge.Numbers[0]); err != nil {
+		if err := a.addReasonCodes(a.Ensemble, job.Judge.Numbers[0]); err != nil {
 			return err
 		}
 	}
 
-	job.options.IntendedUse = cmp.Or(o.IntendedUse, a.summary())
+	job.Options.IntendedUse = cmp.Or(o.IntendedUse, a.summary())
 	a.Job = job
 	return nil
 }

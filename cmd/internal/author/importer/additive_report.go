@@ -7,21 +7,22 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // describe adds the facts about the additive model to the report of its draft.
-func (a *additiveImport) describe(d *draft) {
+func (a *additiveImport) describe(d *draft.Draft) {
 	f := a.forest
 	r := &report.Additive{
 		Source: f.Source, Parameters: f.Parameters, Verified: len(f.Checks),
 		Generated: a.options.Data == "", Lines: f.Lines, Curves: f.Curves, Error: f.Error,
 	}
-	d.report.Kind, d.report.Additive = "additive", r
-	d.notes = append(d.notes, f.Notes...)
-	d.warnings = slices.Concat(f.Warnings, d.warnings)
+	d.Report.Kind, d.Report.Additive = "additive", r
+	d.Notes = append(d.Notes, f.Notes...)
+	d.Warnings = slices.Concat(f.Warnings, d.Warnings)
 
 	var products []string
 	for i, used := range a.model.Used() {
@@ -35,9 +36,9 @@ func (a *additiveImport) describe(d *draft) {
 	}
 
 	if a.model.Reasons != nil && !a.options.Sealed {
-		d.notes = append(d.notes, "only a sealed Brain gives the scorecard's reason codes")
+		d.Notes = append(d.Notes, "only a sealed Brain gives the scorecard's reason codes")
 	}
-	if sealed := d.report.Sealed; sealed != nil {
+	if sealed := d.Report.Sealed; sealed != nil {
 		sealed.Public = append(sealed.Public, products...)
 		if f.Lines != nil {
 			sealed.Public = append(sealed.Public, "that there are lines in "+show.List(f.Lines))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -85,11 +86,11 @@ func (f Format) advise(
 
 // finalReport returns the report of a draft that has missed the limits, if other limits would lead
 // to the same Brain. Otherwise it returns nil, as it does without a draft.
-func finalReport(d *draft, o spec.Options) *report.Report {
+func finalReport(d *draft.Draft, o spec.Options) *report.Report {
 	if d == nil || !o.Bootstrap && o.RoundCuts == 0 {
 		return nil
 	}
-	return d.report
+	return d.Report
 }
 
 // accepting returns the options with limits that both the held-out rows and all rows meet.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
@@ -41,7 +42,7 @@ var errBudget = errors.New("the network is too large for an estimate")
 // lowerDeep returns a draft that bootstraps, or [errBudget].
 func lowerDeep(
 	ctx context.Context, v *split.View, t *inputs.Table, o spec.Options, budget deepBudget,
-) (*draft, error) {
+) (*draft.Draft, error) {
 	if v.HasTrees() {
 		return nil, spec.Problem{
 			What: "decision trees do not need bootstrapping",
@@ -49,7 +50,7 @@ func lowerDeep(
 		}
 	}
 	params, failed := fhe.ParamsByName(cmp.Or(o.Params, spec.BootstrapParams))
-	job, err := NewJob(v, t, o)
+	job, err := draft.NewJob(v, t, o)
 	if err = cmp.Or(failed, err, t.Client.Readable()); err != nil {
 		return nil, err
 	}
@@ -75,25 +76,29 @@ func lowerDeep(
 	}
 	n := newDeepNetwork(layers, layouts)
 	rows := int(min(budget.values/int64(n.units()), budget.products/terms))
-	x := t.Client.Vectors(t.Rows).Select(job.known).Sample(max(inputs.RowsMin, rows))
+	x := t.Client.Vectors(t.Rows).Select(job.Known).Sample(max(inputs.RowsMin, rows))
 	if err := n.calibrate(ctx, x, o.Degree, o.Progress); err != nil {
 		return nil, err
 	}
-	job.judge.Warnings = append(job.judge.Warnings, n.warnings()...)
+	job.Judge.Warnings = append(job.Judge.Warnings, n.warnings()...)
 	n.placeBounds()
 	o.Progress("compiling for " + params.Name())
 	s := &search{Job: *job}
-	d, err := interruptible(ctx, func() (*draft, error) { return s.deepDraft(t, n, params) })
+	d, err := draft.Interruptible(ctx, func() (*draft.Draft, error) {
+		return s.deepDraft(t, n, params)
+	})
 	if err != nil {
 		return nil, err
 	}
 	o.Progress("simulating the noise of encryption")
-	d.report.Costs.HonestBits, err = n.precision(ctx, x.Sample(inputs.RowsMin))
+	d.Report.Costs.HonestBits, err = n.precision(ctx, x.Sample(inputs.RowsMin))
 	return d, err
 }
 
 // deepDraft writes a calibrated network, and begins its report.
-func (s *search) deepDraft(t *inputs.Table, n *deepNetwork, params *fhe.Params) (*draft, error) {
+func (s *search) deepDraft(
+	t *inputs.Table, n *deepNetwork, params *fhe.Params,
+) (*draft.Draft, error) {
 	input, scores := n.layers[0], n.layers[len(n.layers)-1]
 	w := &writer{length: input.layout.Length}
 	if err := w.deepNetwork(n); err != nil {
@@ -102,7 +107,7 @@ func (s *search) deepDraft(t *inputs.Table, n *deepNetwork, params *fhe.Params) 
 	// The manifest and the client's lines depend only on the number and the size of the scores.
 	f := &fitted{
 		layers: []fittedLayer{{arguments: []num.Affine{{Offset: make([]float64, scores.Len())}}}},
-		gain:   scores.result.scale[0], limit: scoreSize,
+		gain:   scores.result.scale[0], limit: draft.ScoreSize,
 	}
 	for _, l := range n.layers {
 		if l.series != nil {
@@ -110,38 +115,38 @@ func (s *search) deepDraft(t *inputs.Table, n *deepNetwork, params *fhe.Params) 
 		}
 	}
 	d := s.files(t, f, w, false)
-	d.manifest.Params, d.manifest.CheckedBy = params.Name(), abi.CheckRerun
-	for _, line := range d.recipe.Encode {
+	d.Manifest.Params, d.Manifest.CheckedBy = params.Name(), abi.CheckRerun
+	for _, line := range d.Recipe.Encode {
 		if l, ok := line.(*recipe.Number); ok {
 			l.To.Slot = input.layout.Slots[l.To.Slot]
 		}
 	}
 	costs, err := s.deepCosts(d)
-	d.report = s.NewReport(s.describe(f, offsetBits), costs)
-	d.report.Kind = show.Count(len(f.degrees), "layer") + " with curves"
+	d.Report = s.NewReport(s.describe(f, offsetBits), costs)
+	d.Report.Kind = show.Count(len(f.degrees), "layer") + " with curves"
 	return d, err
 }
 
 // deepCosts prices a draft without encoding its constants, which can take minutes.
-func (s *search) deepCosts(d *draft) (spec.Costs, error) {
+func (s *search) deepCosts(d *draft.Draft) (spec.Costs, error) {
 	var plan *fhe.Plan
-	p, blob, options, err := d.program()
+	p, blob, options, err := d.Program()
 	if err == nil {
 		plan, err = squeeze.Preview(p, blob, options)
 	}
 	if err != nil {
 		return spec.Costs{}, spec.Problem{
-			What: fmt.Sprintf("the model does not fit %s: %v", d.manifest.Params, err), Try: smallerNetwork,
+			What: fmt.Sprintf("the model does not fit %s: %v", d.Manifest.Params, err), Try: smallerNetwork,
 		}
 	}
 	count := squeeze.Count(plan)
 	c := spec.Costs{
-		Params: d.manifest.Params, Levels: count.Depth, Bootstraps: count.Bootstraps,
+		Params: d.Manifest.Params, Levels: count.Depth, Bootstraps: count.Bootstraps,
 		Steps: count.Work / squeeze.StepWork, KeyBytes: squeeze.SharedKeys(plan).Bytes(plan.Params),
 		UploadBytes: count.InputBytes, DownloadBytes: count.OutputBytes, NodeBytes: planmem.Run(plan),
 	}
-	if s.options.Price != nil {
-		err = s.options.Price(&fhe.Compiled{Plan: plan}, &c)
+	if s.Options.Price != nil {
+		err = s.Options.Price(&fhe.Compiled{Plan: plan}, &c)
 	}
 	return c, err
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -52,7 +53,7 @@ func (n *deepNetwork) calibrate(
 		switch g = arguments[0]; {
 		case l.lastUser == nil:
 			l.result.scale = l.uniform(gainFor(boundMargin * num.MaxAbs(g.Values)))
-			l.arguments[0].scale, l.arguments[0].limit = l.result.scale, scoreSize
+			l.arguments[0].scale, l.arguments[0].limit = l.result.scale, draft.ScoreSize
 		case l.Activation != nil:
 			if err := l.approximate(g, degree); err != nil {
 				return g, err

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -31,11 +32,11 @@ func Must[T any](v T, err error) T {
 // share of their bound.
 func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	t.Helper()
-	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(newTwin(d.draft))
-	parsed := Must(hostcall.ParseRequest(w.manifest, request))
-	run := Must(hostcall.NewEncode(abi.Digest{}, w.manifest, nil, parsed))
-	Must(0, nativerun.Run(run, follow.New(d.draft.recipe.Text), brain.RunEncode))
-	p, blob, options, err := d.draft.program()
+	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(draft.NewTwin(d.draft))
+	parsed := Must(hostcall.ParseRequest(w.Manifest, request))
+	run := Must(hostcall.NewEncode(abi.Digest{}, w.Manifest, nil, parsed))
+	Must(0, nativerun.Run(run, follow.New(d.draft.Recipe.Text), brain.RunEncode))
+	p, blob, options, err := d.draft.Program()
 	c := Must(squeeze.CompileWith(Must(p, err), blob, encode.New(), options))
 	secret := Must(lattigo.GenerateSecret(p.Params, random))
 	set := Must(lattigo.GenerateKeysFor(ctx, secret, c.Plan.KeyNeed(), random, nil))
@@ -45,8 +46,8 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	plan, keys := Must(engine.LoadPlan(ctx, c)), Must(engine.LoadKeys(ctx, set))
 	out := Must(fhe.Execute(ctx, plan, keys, in, fhe.RunOptions{}))
 	scores := Must(lattigo.DecryptVector(secret, c.Plan.Outputs[0], out[0]))
-	num.AddScaled(scores, -1, Must(w.results(request))[scoreVector])
-	return num.MaxAbs(scores) / scoreSize
+	num.AddScaled(scores, -1, Must(w.Results(request))[draft.ScoreVector])
+	return num.MaxAbs(scores) / draft.ScoreSize
 }
 
 // UpperEnds returns the upper end of each column's range.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
@@ -223,10 +224,10 @@ func (n *deepNetwork) precision(ctx context.Context, x num.Grid) (int, error) {
 			worst = max(worst, num.Distance(have.Values[i], v))
 		}
 	}
-	bits := -num.ShiftFor(worst / scoreSize / n.layers[len(n.layers)-1].result.scale[0])
-	if bits < honestBitsMin {
+	bits := -num.ShiftFor(worst / draft.ScoreSize / n.layers[len(n.layers)-1].result.scale[0])
+	if bits < draft.HonestBitsMin {
 		return 0, spec.Problem{
-			What: errNoise.Error() + ", because the network amplifies small errors",
+			What: draft.ErrNoise.Error() + ", because the network amplifies small errors",
 			Try:  "train it with weight decay, or use fewer layers or time steps",
 		}
 	}

@@ -69,9 +69,9 @@ func (n *network) levels(degrees []int) (count int, products []int) {
 // lowest returns the degrees that the search begins with.
 func (s *search) lowest() []int {
 	degrees := slices.Repeat([]int{2}, s.network.curves())
-	if s.options.Degree != 0 {
+	if s.Options.Degree != 0 {
 		for _, at := range slices.Concat(s.network.stages()...) {
-			degrees[at] = s.options.Degree
+			degrees[at] = s.Options.Degree
 		}
 	}
 	return degrees
@@ -84,7 +84,7 @@ func (s *search) raised(degrees []int) (out [][]int) {
 	for _, stage := range stages {
 		low = min(low, slices.Index(degreeSteps(), degrees[stage[0]]))
 	}
-	if s.options.Degree != 0 || low == len(degreeSteps())-1 {
+	if s.Options.Degree != 0 || low == len(degreeSteps())-1 {
 		return nil
 	}
 	for _, stage := range stages {
@@ -138,7 +138,7 @@ func (s *search) sets(degrees []int) []*fhe.Params {
 	if levels > levelsMax {
 		sets = nil
 	}
-	name := s.options.Params
+	name := s.Options.Params
 	if name == "" {
 		name = mixedParams
 	} else {

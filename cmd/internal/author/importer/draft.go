@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -16,7 +17,7 @@ import (
 )
 
 // draft makes all files of the Brain.
-func (s *search) draft(ctx context.Context, t *inputs.Table, f *fitted) (*draft, error) {
+func (s *search) draft(ctx context.Context, t *inputs.Table, f *fitted) (*draft.Draft, error) {
 	if err := t.Client.Readable(); err != nil {
 		return nil, err
 	}
@@ -37,21 +38,23 @@ func (s *search) draft(ctx context.Context, t *inputs.Table, f *fitted) (*draft,
 }
 
 // finish completes the deployment of a network whose weights have so many bits.
-func (s *search) finish(ctx context.Context, f *fitted, out deployment, bits int) (*draft, error) {
+func (s *search) finish(
+	ctx context.Context, f *fitted, out draft.Deployment, bits int,
+) (*draft.Draft, error) {
 	if f.errors != nil {
-		if err := f.stateErrors(out, s.table.Client.Slots); err != nil {
+		if err := f.stateErrors(out, s.Table.Client.Slots); err != nil {
 			return nil, err
 		}
 	}
 
-	out.costs.Layers = f.costs()
+	out.Costs.Layers = f.costs()
 	d, err := s.Finish(ctx, out, s.describe(f, bits))
 	if err != nil {
 		return nil, err
 	}
 
-	d.report.Tried = s.tried
-	if s.options.Sealed {
+	d.Report.Tried = s.tried
+	if s.Options.Sealed {
 		s.describeSeal(d, f)
 	}
 	return d, nil
@@ -60,23 +63,23 @@ func (s *search) finish(ctx context.Context, f *fitted, out deployment, bits int
 // cheapest deploys the network as matrices or, if that is cheaper, as inner products.
 func (s *search) cheapest(
 	ctx context.Context, t *inputs.Table, f *fitted, bits int,
-) (deployment, error) {
+) (draft.Deployment, error) {
 	sets := s.sets(f.degrees)
 	if len(sets) == 0 {
-		_, err := fhe.ParamsByName(s.options.Params)
-		return deployment{}, err
+		_, err := fhe.ParamsByName(s.Options.Params)
+		return draft.Deployment{}, err
 	}
 	if len(f.layers) > 1 || len(f.layers[0].arguments[0].Offset) >= abi.OutputsMax {
 		return s.matrices(ctx, t, f, bits, sets)
 	}
 	w := &writer{}
 	w.dots(f)
-	dots, err := deployDots(ctx, s.files(t, f, w, true), sets[0], w.fracMax)
-	if f.over != nil || s.options.Sealed && err == nil { // Rounding changes single numbers least.
+	dots, err := draft.DeployDots(ctx, s.files(t, f, w, true), sets[0], w.fracMax)
+	if f.over != nil || s.Options.Sealed && err == nil { // Rounding changes single numbers least.
 		return dots, err
 	}
 	matrices, other := s.matrices(ctx, t, f, bits, sets)
-	if err == nil && (other != nil || totalBytes(dots.costs) < totalBytes(matrices.costs)) {
+	if err == nil && (other != nil || totalBytes(dots.Costs) < totalBytes(matrices.Costs)) {
 		return dots, ctx.Err()
 	}
 	return matrices, other
@@ -85,22 +88,22 @@ func (s *search) cheapest(
 // matrices deploys the network in the first of the parameter sets that it fits.
 func (s *search) matrices(
 	ctx context.Context, t *inputs.Table, f *fitted, bits int, sets []*fhe.Params,
-) (deployment, error) {
+) (draft.Deployment, error) {
 	var reason error
 	for _, params := range sets {
-		s.options.Progress("compiling for " + params.Name())
-		w, err := interruptible(ctx, func() (*writer, error) {
+		s.Options.Progress("compiling for " + params.Name())
+		w, err := draft.Interruptible(ctx, func() (*writer, error) {
 			w := &writer{weights: weights{bits: bits}}
 			return w, w.network(f, params.Slots())
 		})
-		var out deployment
+		var out draft.Deployment
 		if err == nil {
-			out, err = deploy(ctx, s.files(t, f, w, false), params)
+			out, err = draft.Deploy(ctx, s.files(t, f, w, false), params)
 		}
 		switch {
 		case errors.Is(err, fhe.ErrDepth), errors.Is(err, fhe.ErrRange):
 			reason = errors.New("not enough levels or slots, or numbers that are too large")
-		case errors.Is(err, errSlots), errors.Is(err, errNoise):
+		case errors.Is(err, errSlots), errors.Is(err, draft.ErrNoise):
 			reason = err
 		case errors.Is(err, fhe.ErrLimit): // A larger set would need even more.
 			return out, spec.Problem{
@@ -112,43 +115,44 @@ func (s *search) matrices(
 		}
 		s.tried = append(s.tried, report.Tried{Params: params.Name(), Why: reason.Error()})
 	}
-	return deployment{}, spec.Problem{
+	return draft.Deployment{}, spec.Problem{
 		What: fmt.Sprintf("the model does not fit %s: %v", sets[len(sets)-1].Name(), reason),
 		Try:  s.orOtherParams("use fewer or smaller layers"),
 	}
 }
 
 // files makes the recipe and the manifest. With dots each score is an output by itself.
-func (s *search) files(t *inputs.Table, f *fitted, w *writer, dots bool) *draft {
+func (s *search) files(t *inputs.Table, f *fitted, w *writer, dots bool) *draft.Draft {
 	d := s.NewDraft(w.tensors, w.length)
-	d.model = w.blob.Bytes()
-	d.forest, d.block = s.options.Sealed && s.network == nil, s.blockOnly
+	d.Model = w.blob.Bytes()
+	d.Forest, d.Block = s.Options.Sealed && s.network == nil, s.blockOnly
 
 	notFor := ""
-	if d.forest {
+	if d.Forest {
 		notFor = gridLimits
 	}
-	d.about = t.Client.About(s.options.Name, notFor)
-	if !s.options.Sealed && t.Client.StatesRanges() {
-		t.AddReferences(d.about)
+	d.About = t.Client.About(s.Options.Name, notFor)
+	if !s.Options.Sealed && t.Client.StatesRanges() {
+		t.AddReferences(d.About)
 	}
-	m := d.manifest
+	m := d.Manifest
 	if m.Outputs = []abi.Output{f.output()}; dots || f.errors != nil {
 		o := m.Outputs[0]
 		m.Outputs = nil
 		for i := range o.Length {
 			m.Outputs = append(m.Outputs, abi.Output{
-				Name: scoreName(i, o.Length), Length: 1, Bound: o.Bound,
+				Name: draft.ScoreName(i, o.Length), Length: 1, Bound: o.Bound,
 			})
 		}
 		if f.over != nil {
-			m.Outputs = append(m.Outputs, abi.Output{Name: sumVector, Length: 1, Bound: scoreSize})
+			m.Outputs = append(m.Outputs,
+				abi.Output{Name: draft.SumVector, Length: 1, Bound: draft.ScoreSize})
 		}
 	}
 	if f.sphere != nil {
 		m.Inputs[0].Length = max(m.Inputs[0].Length, len(f.sphere.Axes)/2)
 	}
-	d.recipe = &recipe.Recipe{
+	d.Recipe = &recipe.Recipe{
 		Encode: append(t.Client.EncodeLines(m.Inputs[0].Length), t.Client.Clamps()...), Infer: w.lines,
 		Decode: s.DecodeLines(f.decoding(), m.Outputs),
 	}
@@ -180,7 +184,7 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 			}
 		}
 	}
-	if weights <= fewWeights || full.exact || s.options.Sealed {
+	if weights <= fewWeights || full.exact || s.Options.Sealed {
 		return full.round(offsetBits), offsetBits, nil
 	}
 	want, refused, err := s.answers(ctx, full)
@@ -231,7 +235,7 @@ func (f *fitted) round(bits int) *fitted {
 // output returns the manifest's entry for the scores of a network.
 func (f *fitted) output() abi.Output {
 	return abi.Output{
-		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].Offset),
+		Name: draft.ScoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].Offset),
 		Bound: num.Bound(f.limit),
 	}
 }

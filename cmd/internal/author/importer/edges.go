@@ -13,7 +13,7 @@ import (
 // roundThresholds returns the trees with round thresholds in place of their own, and with as few as
 // keep the answers within the limits. More thresholds need larger keys.
 func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error) {
-	known := s.known
+	known := s.Known
 	var (
 		ladders []*ladder
 		best    judge.Agreement
@@ -27,7 +27,7 @@ func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error
 	for i, slots := range []int{256, 512, 1024} {
 		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.leaves))
 		rounded := withLadders(e, ladders)
-		same := s.judge.Compare(rounded.scores(t, known), known)
+		same := s.Judge.Compare(rounded.scores(t, known), known)
 		if same.Enough() {
 			return rounded, nil
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -237,7 +238,7 @@ func (e *ensemble) centre() (low, high []float64) {
 }
 
 // normalise centres the leaves and chooses the gains so that no request at all has a sum of leaves
-// beyond scoreSize. With separate, each score gets a gain of its own, for numbers in different
+// beyond ScoreSize. With separate, each score gets a gain of its own, for numbers in different
 // units.
 func (e *ensemble) normalise(separate bool) error {
 	const room = 1 + 0x1p-6 // for rounding and noise
@@ -255,7 +256,7 @@ func (e *ensemble) normalise(separate bool) error {
 				Try:  "train the model on finite targets",
 			}
 		}
-		_, exponent := math.Frexp(max(reach, 0x1p-200) * room / scoreSize)
+		_, exponent := math.Frexp(max(reach, 0x1p-200) * room / draft.ScoreSize)
 		e.gains[k] = math.Ldexp(1, exponent)
 	}
 	for _, t := range e.trees {

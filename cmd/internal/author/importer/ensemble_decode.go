@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
@@ -14,10 +15,10 @@ import (
 
 // complete adds the parts that all methods share to a draft of the trees: the lines that restore
 // their offsets and gains, and the notes on rows that may take another branch.
-func (e *ensemble) complete(d *draft) {
-	t := d.job.table
-	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, d.job.judge.Ending)
-	d.warnings = append(d.warnings, e.roundingWarnings(t)...)
+func (e *ensemble) complete(d *draft.Draft) {
+	t := d.Job.Table
+	d.Recipe.Decode = e.decode(d.Recipe.Decode, d.Report, d.Job.Judge.Ending)
+	d.Warnings = append(d.Warnings, e.roundingWarnings(t)...)
 
 	var names []string
 	for i, col := range t.Client.Columns {
@@ -28,7 +29,7 @@ func (e *ensemble) complete(d *draft) {
 		}
 	}
 	if names != nil {
-		d.notes = append(d.notes,
+		d.Notes = append(d.Notes,
 			"the trees test numbers that are computed from "+show.List(num.Distinct(names))+
 				", so rounding can decide the branch of a row on a threshold. For exact answers, train the "+
 				"trees on the table's own columns; Python's export also undoes scalers")
@@ -43,8 +44,8 @@ func (e *ensemble) tieWidth(r *report.Report) float64 {
 	if r.Costs.Params == abi.ParamsForest {
 		return 2 * r.Sealed.Rounding
 	}
-	bits := min(quantisedBits, r.Costs.HonestBits-spareBits)
-	width := math.Ldexp(slices.Max(e.gains)*scoreSize, -bits)
+	bits := min(draft.QuantisedBits, r.Costs.HonestBits-spareBits)
+	width := math.Ldexp(slices.Max(e.gains)*draft.ScoreSize, -bits)
 	if r.Sealed != nil {
 		width += 2 * r.Sealed.Rounding / max(1, math.Sqrt(float64(r.Sealed.Numbers))/2)
 	}

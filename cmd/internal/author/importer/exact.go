@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -29,7 +30,7 @@ const additiveNote = "members compare encrypted digits with the model's own band
 	"gets the right ones. Repeated questions can find the edges of the bands"
 
 // A sealer makes the exact Brain of a job.
-type sealer struct{ *Job }
+type sealer struct{ *draft.Job }
 
 // sealExact makes a sealed Brain of a normalised ensemble. It also returns a note that tells the
 // author how the Brain's answers differ from the model's.
@@ -38,9 +39,9 @@ type sealer struct{ *Job }
 // the ensemble and the job's client, so a failure leaves them as they were. In particular,
 // sealExact replaces the ensemble's offsets and gains only on success: they are written into the
 // recipe's decode section, where they would scale a grid's scores wrongly.
-func sealExact(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
+func sealExact(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, string, error) {
 	s := &sealer{job}
-	d, err := s.sealExactly(ctx, e, job.table)
+	d, err := s.sealExactly(ctx, e, job.Table)
 	if limit, ok := errors.AsType[inexactError](err); ok {
 		return nil, "", s.refusal(limit, e.additive != nil)
 	}
@@ -48,7 +49,7 @@ func sealExact(ctx context.Context, job *Job, e *ensemble) (*draft, string, erro
 		return nil, "", err
 	}
 
-	switch sealed := d.report.Sealed; {
+	switch sealed := d.Report.Sealed; {
 	case sealed.Moved > 0:
 		return d, fmt.Sprintf(movedNote, show.Count(sealed.Moved, "threshold")), nil
 	case !sealed.Exact:
@@ -61,7 +62,7 @@ func sealExact(ctx context.Context, job *Job, e *ensemble) (*draft, string, erro
 
 // refusal returns the limit itself if a grid may be tried, and otherwise the final refusal.
 func (s *sealer) refusal(limit inexactError, additive bool) error {
-	switch o := s.options; {
+	switch o := s.Options; {
 	case additive:
 		return spec.Problem{What: limit.What, Try: smallerAdditive}
 	case o.PublicCuts || o.RoundCuts != 0 || o.Reasons != nil: // A grid would ignore these options.
@@ -76,7 +77,9 @@ func (s *sealer) refusal(limit inexactError, additive bool) error {
 type inexactError struct{ spec.Problem }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
-func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
+func (s *sealer) sealExactly(
+	ctx context.Context, e *ensemble, t *inputs.Table,
+) (*draft.Draft, error) {
 	switch {
 	case e.countsWords(t.Client):
 		return nil, inexactError{spec.Problem{
@@ -91,9 +94,9 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *inputs.Table) 
 			Try:  "merge rare classes, or train several models",
 		}}
 	}
-	s.options.Progress("choosing the keys of the columns")
+	s.Options.Progress("choosing the keys of the columns")
 	base := new(exactForest)
-	if err := base.chooseKeys(ctx, e, t, s.known); err != nil {
+	if err := base.chooseKeys(ctx, e, t, s.Known); err != nil {
 		return nil, err
 	}
 	if len(base.columns) > forest.ColumnsMax {
@@ -103,23 +106,23 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *inputs.Table) 
 			Try: "train on fewer columns",
 		}}
 	}
-	if s.options.Reasons != nil {
+	if s.Options.Reasons != nil {
 		if err := s.findReasons(ctx, e, t); err != nil {
 			return nil, err
 		}
 	}
-	useBins(base.columns, s.options.BinWidths)
-	f := base.keyed(e, listing{s.options.PublicCuts, s.options.RoundCuts}, s.judge.Labels == nil)
+	useBins(base.columns, s.Options.BinWidths)
+	f := base.keyed(e, listing{s.Options.PublicCuts, s.Options.RoundCuts}, s.Judge.Labels == nil)
 	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 ||
 		t.Client.Outside == spec.OutsideClamp ||
 		e.roundingWarnings(t) != nil || t.Client.InexactFormulas() != nil
-	if s.options.Garbled {
+	if s.Options.Garbled {
 		if err := s.checkGarbledSize(e, base, f); err != nil {
 			return nil, err
 		}
 	}
 	d, err := s.draftForest(ctx, f, t)
-	if err == nil && !s.options.Retry {
+	if err == nil && !s.Options.Retry {
 		err = s.advise(ctx, d, e, base, f)
 	}
 	if err == nil {

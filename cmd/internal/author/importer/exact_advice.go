@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
@@ -37,17 +38,19 @@ func (f *exactForest) publication() string {
 
 // advise adds the options that would make tables cheaper to the report of a forest, and the
 // cheapest remedy if it has no long block. base is the forest from which f was made.
-func (s *sealer) advise(ctx context.Context, d *draft, e *ensemble, base, f *exactForest) error {
+func (s *sealer) advise(
+	ctx context.Context, d *draft.Draft, e *ensemble, base, f *exactForest,
+) error {
 	if f.additive { // Its author cannot train other trees, and rounding would move the bands.
-		if d.report.Long == nil {
-			d.warnings = append(d.warnings, "the model is too large for long blocks, which are much "+
+		if d.Report.Long == nil {
+			d.Warnings = append(d.Warnings, "the model is too large for long blocks, which are much "+
 				"faster for large tables; "+smallerAdditive)
 		}
 		return nil
 	}
 
 	withCuts := func(l listing) *exactForest {
-		g := base.keyed(e, l, s.judge.Labels == nil)
+		g := base.keyed(e, l, s.Judge.Labels == nil)
 		g.AnswerBits, g.Record = f.AnswerBits, f.Record
 		return g
 	}
@@ -67,18 +70,18 @@ func (s *sealer) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 		options = append(options, option)
 	}
 
-	r := d.report.Sealed
+	r := d.Report.Sealed
 	r.Options = options
-	if d.report.Long != nil {
+	if d.Report.Long != nil {
 		return nil
 	}
 
-	s.options.Progress("finding a change that allows long blocks")
-	r.LongRemedy, err = interruptible(ctx, func() (*report.Remedy, error) {
+	s.Options.Progress("finding a change that allows long blocks")
+	r.LongRemedy, err = draft.Interruptible(ctx, func() (*report.Remedy, error) {
 		return findRemedy(f.Forest, withCuts(listing{round: advisedCuts}).Forest)
 	})
 	if err == nil {
-		d.warnings = append(d.warnings, f.noLongWarning(r.LongRemedy))
+		d.Warnings = append(d.Warnings, f.noLongWarning(r.LongRemedy))
 	}
 	return err
 }
@@ -116,8 +119,10 @@ func (s *sealer) cutOptions(
 
 // priceOption sets the costs of an option to those of a forest, if that has a long block.
 func (s *sealer) priceOption(ctx context.Context, option *report.Option, f sealing.Forest) error {
-	s.options.Progress("estimating the option " + option.Name)
-	p, err := interruptible(ctx, func() (*sealing.Plan, error) { return f.Preview(sealing.Long) })
+	s.Options.Progress("estimating the option " + option.Name)
+	p, err := draft.Interruptible(ctx, func() (*sealing.Plan, error) {
+		return f.Preview(sealing.Long)
+	})
 	if sealing.BeyondLimits(err) {
 		return nil
 	}
@@ -130,10 +135,10 @@ func (s *sealer) priceOption(ctx context.Context, option *report.Option, f seali
 		return err
 	}
 
-	calls := int64(million / p.Scheme.Rows())
+	calls := int64(draft.Million / p.Scheme.Rows())
 	option.UploadBytes = calls * costs.UploadBytes
 	option.RunUS = calls*costs.RunUS +
-		memberUS(s.options.Speed, option.UploadBytes, calls*int64(p.Scheme.AnswerBytes()))
+		draft.MemberUS(s.Options.Speed, option.UploadBytes, calls*int64(p.Scheme.AnswerBytes()))
 	return nil
 }
 

@@ -17,7 +17,7 @@ import (
 // before it recommends it. base is the forest from which f was made.
 func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {
 	check := func(trees sealing.Forest) error {
-		trees.AnswerBits = s.options.AnswerBits
+		trees.AnswerBits = s.Options.AnswerBits
 		_, err := trees.Garble(nil)
 		return err
 	}
@@ -28,9 +28,9 @@ func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {
 
 	var remedies []string
 	fitsWith := func(l listing) bool {
-		return check(base.keyed(e, l, s.judge.Labels == nil).Forest) == nil
+		return check(base.keyed(e, l, s.Judge.Labels == nil).Forest) == nil
 	}
-	if !s.options.PublicCuts && s.options.RoundCuts == 0 {
+	if !s.Options.PublicCuts && s.Options.RoundCuts == 0 {
 		if fitsWith(listing{round: 256}) {
 			remedies = append(remedies, "use --round-cuts 256 (approximate)")
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -29,7 +30,7 @@ const tableTensor = "trees"
 
 // forestDraft returns a draft with the model, the manifest and the infer section of a forest, whose
 // last scores are those of so many reasons.
-func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
+func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft.Draft, error) {
 	table := forest.Table(f.Trees)
 	if len(table) > abi.VectorLengthMax {
 		return nil, fhe.ErrLimit
@@ -37,12 +38,12 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 	table = append(table, make([]int64, num.Period(len(table))-len(table))...)
 	tensor := abi.Tensor{Name: tableTensor, Type: abi.Int64, Shape: []int{len(table)}}
 	d := s.NewDraft([]abi.Tensor{tensor}, f.Shape.Length())
-	m, r := d.manifest, d.recipe
+	m, r := d.Manifest, d.Recipe
 	m.Params, m.CheckedBy, m.Inputs[0].Length = abi.ParamsForest, abi.CheckRerun, f.Shape.Length()
 	m.Model.Sealed.AnswerBits = f.AnswerBits
 	r.Infer = []recipe.Line{&recipe.Input{Result: "x", Vector: inputs.VectorName}}
 	for k := range f.Shape.Scores {
-		name, result := scoreName(k, f.Shape.Scores-reasons), fmt.Sprint("r", k+1)
+		name, result := draft.ScoreName(k, f.Shape.Scores-reasons), fmt.Sprint("r", k+1)
 		if group := k - (f.Shape.Scores - reasons); group >= 0 {
 			name = about.ReasonOutput(group)
 		}
@@ -54,7 +55,7 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 	}
 
 	for _, v := range table {
-		d.model = binary.LittleEndian.AppendUint64(d.model, uint64(v))
+		d.Model = binary.LittleEndian.AppendUint64(d.Model, uint64(v))
 	}
 	return d, nil
 }
@@ -62,23 +63,23 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 // choosePlans completes the forest's settings, and returns previews of its Plans. If it has none,
 // the error is an [inexactError].
 func (s *sealer) choosePlans(ctx context.Context, f *exactForest) ([]*sealing.Plan, error) {
-	f.AnswerBits, f.SmallBlock = s.options.AnswerBits, s.options.SmallBlock || s.options.Retry
+	f.AnswerBits, f.SmallBlock = s.Options.AnswerBits, s.Options.SmallBlock || s.Options.Retry
 	f.Record = func(variant sealing.Forest) (b sealing.Brain, err error) {
 		d, err := s.forestDraft(variant, f.reasons.Count())
 		if err = cmp.Or(ctx.Err(), err); err == nil {
-			b.Manifest, b.Model = d.manifest, fhe.ReadModel(d.model)
+			b.Manifest, b.Model = d.Manifest, fhe.ReadModel(d.Model)
 			b.Manifest.Model.Digest = b.Model.Digest()
-			b.Program, err = nativerun.Infer(follow.New(d.recipe.Text), abi.Digest{}, b.Manifest, nil)
+			b.Program, err = nativerun.Infer(follow.New(d.Recipe.Text), abi.Digest{}, b.Manifest, nil)
 		}
 		return b, err
 	}
-	return interruptible(ctx, func() (plans []*sealing.Plan, err error) {
-		f.Forest, plans, err = f.Choose(s.scoreError()/slices.Max(f.gains), s.options.Progress)
+	return draft.Interruptible(ctx, func() (plans []*sealing.Plan, err error) {
+		f.Forest, plans, err = f.Choose(s.scoreError()/slices.Max(f.gains), s.Options.Progress)
 		switch {
 		case errors.Is(err, fhe.ErrDepth):
 			return nil, tooHigh(f.Height())
 		case errors.Is(err, fhe.ErrLimit):
-			s.options.Progress("finding the largest size that fits")
+			s.Options.Progress("finding the largest size that fits")
 			fitting := f.Fitting()
 			if long, err := f.FittingLong(); err == nil && long > 0 { // One retraining should suffice.
 				fitting = min(fitting, long)
@@ -95,15 +96,15 @@ const exactError = 0.001
 // scoreError returns the error of a score within which the bits of an answer are chosen. Numbers
 // other than probabilities get the most bits.
 func (s *sealer) scoreError() float64 {
-	if !s.options.ChooseBits {
+	if !s.Options.ChooseBits {
 		return math.Inf(1)
 	}
-	if s.judge.Labels == nil || !s.judge.Ending.Shares() || s.judge.Ending.Parameters() != nil {
+	if s.Judge.Labels == nil || !s.Judge.Ending.Shares() || s.Judge.Ending.Parameters() != nil {
 		return 0
 	}
 	// slope bounds the change of a probability if all scores move by 1.
 	slope := 2.0
-	if steps := s.judge.Ending.Steps; len(steps) == 1 {
+	if steps := s.Judge.Ending.Steps; len(steps) == 1 {
 		if form, ok := steps[0].(*recipe.Form); ok && form.Form == recipe.Sigmoid {
 			slope = 0.25
 		} else if ok && form.Form == recipe.Softmax {
@@ -114,7 +115,9 @@ func (s *sealer) scoreError() float64 {
 }
 
 // draftForest makes all files of the Brain.
-func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *inputs.Table) (*draft, error) {
+func (s *sealer) draftForest(
+	ctx context.Context, f *exactForest, t *inputs.Table,
+) (*draft.Draft, error) {
 	// The lines are made with a copy of the client, which a grid still needs if the Plans fail.
 	client := *t.Client
 	client.Columns = slices.Clone(client.Columns)
@@ -134,72 +137,72 @@ func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *inputs.Tabl
 		return nil, err
 	}
 
-	scores := Scores{Gain: slices.Max(f.gains), Kind: KindTrees, WeightBits: forest.Frac}
-	outputs := d.manifest.Outputs[:f.Shape.Scores-f.reasons.Count()]
-	d.recipe.Encode = lines
-	d.recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+num.Bit(f.mirrored)))
-	d.about = t.Client.About(s.options.Name, "")
-	d.report = s.NewReport(scores, spec.Costs{})
+	scores := draft.Scores{Gain: slices.Max(f.gains), Kind: draft.KindTrees, WeightBits: forest.Frac}
+	outputs := d.Manifest.Outputs[:f.Shape.Scores-f.reasons.Count()]
+	d.Recipe.Encode = lines
+	d.Recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+num.Bit(f.mirrored)))
+	d.About = t.Client.About(s.Options.Name, "")
+	d.Report = s.NewReport(scores, spec.Costs{})
 
 	for _, p := range plans {
 		costs, err := s.forestCosts(p)
 		if err != nil {
 			return nil, err
 		}
-		d.addPlan(p, costs)
-		d.stated = max(d.stated, p.MaxError())
+		d.AddPlan(p, costs)
+		d.StatedError = max(d.StatedError, p.MaxError())
 	}
-	d.noise, d.warnings = f.UsualNoise(), f.costWarnings(plans)
+	d.Noise, d.Warnings = f.UsualNoise(), f.costWarnings(plans)
 	s.describeForest(d, f, &client)
 	return d, nil
 }
 
-// forestCosts returns the costs of a Plan, without those that [draft.addPlan] adds.
+// forestCosts returns the costs of a Plan, without those that [draft.Draft.AddPlan] adds.
 func (s *sealer) forestCosts(p *sealing.Plan) (*spec.Costs, error) {
 	noise := cmp.Or(p.Face.Noise, p.Face.Forest.Noise)
 	costs := &spec.Costs{
 		Params: p.Face.Params.Name(), Levels: p.Cost.Depth, KeyBytes: p.Cost.KeyBytes,
 		UploadBytes: p.Cost.InputBytes, NodeBytes: p.Cost.KeyBytes + p.Cost.EncodedBytes + p.Cost.Peak,
-		HonestBits: forest.Frac - num.ShiftFor(float64(noise)/noiseDeviations),
+		HonestBits: forest.Frac - num.ShiftFor(float64(noise)/draft.NoiseDeviations),
 	}
-	if s.options.Price == nil {
+	if s.Options.Price == nil {
 		return costs, nil
 	}
-	return costs, s.options.Price(p.Compiled, costs)
+	return costs, s.Options.Price(p.Compiled, costs)
 }
 
 // describeForest adds the description of the seal to the report of a draft that has its Plans.
-func (s *sealer) describeForest(d *draft, f *exactForest, c *inputs.Client) {
+func (s *sealer) describeForest(d *draft.Draft, f *exactForest, c *inputs.Client) {
 	r := d.NewSealed(c, f.AnswerBits)
-	r.Numbers, r.Rounding = f.Shape.Scores, slices.Max(f.gains)*d.stated
+	r.Numbers, r.Rounding = f.Shape.Scores, slices.Max(f.gains)*d.StatedError
 	r.Exact, r.Linear = !f.Shape.Approximate, f.Shape.Copies > 0
 	r.CopyAnswers = report.Roughly(sealing.Leaves(f.Trees...))
-	r.Garbled = f.garbling(d.faces[0], s.options.Garbled)
+	r.Garbled = f.garbling(d.Faces[0], s.Options.Garbled)
 	r.Public = append(r.Public,
 		"each tested column's decimals or step, magnitude and kind of threshold",
 		"its number of thresholds as a power of four, and its most on a path as a power of two",
 		"the depth and the most columns on a path as powers of two",
 		"roughly the size of the trees, the scores' range and the noise")
 
-	if d.report.Sealed = r; r.Linear {
+	if d.Report.Sealed = r; r.Linear {
 		r.CopyAnswers = f.Shape.Copies + 1
 	}
-	if d.report.Block != nil {
-		r.BlockRowsMin = d.module.RowsMin(d.report.Block.Rows)
+	if d.Report.Block != nil {
+		r.BlockRowsMin = d.Module.RowsMin(d.Report.Block.Rows)
 	}
-	if d.report.Long != nil {
-		r.LongRowsMin = d.module.LongRowsMin()
+	if d.Report.Long != nil {
+		r.LongRowsMin = d.Module.LongRowsMin()
 	}
 	if f.published > 0 {
 		r.Public = append(r.Public, show.Count(f.published, "threshold"))
-		d.warnings = append(d.warnings, "with --public-cuts, "+f.publication())
+		d.Warnings = append(d.Warnings, "with --public-cuts, "+f.publication())
 	}
 	if slices.ContainsFunc(f.columns, func(k *keyColumn) bool { return k.rounded }) {
 		r.Public = append(r.Public, "round cuts, which follow the quantiles of the import's rows")
 	}
 	if r.Moved, r.Reasons = f.moved, f.reasons; f.reasons != nil {
-		d.about.Reasons = &f.reasons.Reasons
+		d.About.Reasons = &f.reasons.Reasons
 		r.Public = append(r.Public, "the names of the reasons, and roughly their range and error")
-		d.warnings = append(d.warnings, f.reasons.Warnings()...)
+		d.Warnings = append(d.Warnings, f.reasons.Warnings()...)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -20,7 +21,7 @@ import (
 // reference.
 type examination struct {
 	*judge.Judge
-	twin  *twin
+	twin  *draft.Twin
 	costs spec.Costs
 	// noise has, for each number, the largest change that the usual error of encryption causes.
 	noise []float64
@@ -32,36 +33,36 @@ type examination struct {
 
 // examineDraft completes the draft's report from the answers of its recipe. It refuses a Brain that
 // misses the limits.
-func examineDraft(ctx context.Context, d *draft) error {
-	j, r, t, o := d.job.judge, d.report, d.job.table, d.job.options
+func examineDraft(ctx context.Context, d *draft.Draft) error {
+	j, r, t, o := d.Job.Judge, d.Report, d.Job.Table, d.Job.Options
 	reportInputs(d)
 
-	w, err := newTwin(d)
+	w, err := draft.NewTwin(d)
 	if err != nil {
 		return fmt.Errorf("%w: %w", spec.ErrModel, err)
 	}
-	list, err := t.Reread(w.manifest, w.texts)
+	list, err := t.Reread(w.Manifest, w.Texts)
 	if err != nil {
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", spec.ErrModel, err)
 	}
 	e := &examination{Judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.Answered()))}
-	e.round, e.simulated = d.rounder(), d.noise > 0
+	e.round, e.simulated = d.Rounder(), d.Noise > 0
 	heldOut := inputs.HoldOut(len(t.Rows)).HeldOut
 	var all, held []judge.Reply
 	var scores []map[string][]float64
-	settled, proven := 0, j.Labels != nil && !w.manifest.NeedsRerun()
+	settled, proven := 0, j.Labels != nil && !w.Manifest.NeedsRerun()
 	for i, place := range t.Places {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if i%progressRows == 0 || w.manifest.Bootstraps() {
+		if i%progressRows == 0 || w.Manifest.Bootstraps() {
 			o.Progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.Places)))
 		}
 		answer, results := e.ask(list.Rows[place], i)
 		all, scores = append(all, answer), append(scores, results)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
 			held = append(held, answer)
-			settled += num.Bit(answer.Refused == nil && proven && e.settles(d.recipe.Decode, results))
+			settled += num.Bit(answer.Refused == nil && proven && e.settles(d.Recipe.Decode, results))
 		}
 	}
 	r.All, r.Same = j.Measure(all, num.Sequence(len(all))), j.Measure(held, heldOut)
@@ -88,10 +89,10 @@ func examineDraft(ctx context.Context, d *draft) error {
 		r.NumbersReference = report.ReferenceOriginal
 	}
 	r.Probabilities = j.Labels != nil && !j.Ending.Alone && judge.Probabilities(j.Original)
-	r.Notes = slices.Concat(j.Notes, r.Notes, d.notes)
-	r.Warnings = slices.Concat(t.Omissions, j.Warnings, d.warnings)
+	r.Notes = slices.Concat(j.Notes, r.Notes, d.Notes)
+	r.Warnings = slices.Concat(t.Omissions, j.Warnings, d.Warnings)
 	if r.Sealed != nil {
-		if err := d.summariseSeal(scores, o.Speed); err != nil {
+		if err := d.SummariseSeal(scores, o.Speed); err != nil {
 			return err
 		}
 	}
@@ -107,7 +108,7 @@ func (e *examination) ask(row rows.Row, at int) (judge.Reply, map[string][]float
 	if row.Err != nil {
 		return judge.Reply{Refused: row.Err}, nil
 	}
-	results, err := e.twin.results(row.Request)
+	results, err := e.twin.Results(row.Request)
 	if err != nil {
 		return judge.Reply{Refused: err}, nil
 	}
@@ -123,7 +124,7 @@ func (e *examination) ask(row rows.Row, at int) (judge.Reply, map[string][]float
 		}
 	}
 	worst.Numbers = slices.Clone(worst.Numbers)
-	for _, variant := range e.twin.disturbed(results, e.costs.HonestBits, plain.Label) {
+	for _, variant := range e.twin.Disturbed(results, e.costs.HonestBits, plain.Label) {
 		noisy := e.decode(variant)
 		if noisy.Refused != nil {
 			return noisy, nil
@@ -143,7 +144,7 @@ func (e *examination) ask(row rows.Row, at int) (judge.Reply, map[string][]float
 
 // decode returns the client's answer to the node's results.
 func (e *examination) decode(results map[string][]float64) judge.Reply {
-	answer, err := e.twin.decode(results)
+	answer, err := e.twin.Decode(results)
 	if err != nil {
 		return judge.Reply{Refused: err}
 	}
@@ -161,7 +162,7 @@ func (e *examination) decode(results map[string][]float64) judge.Reply {
 // settles reports whether the label is the same for all results that a proof admits.
 func (e *examination) settles(lines []recipe.Line, results map[string][]float64) bool {
 	bounds := make(map[string]float64)
-	for _, o := range e.twin.manifest.Outputs {
+	for _, o := range e.twin.Manifest.Outputs {
 		bounds[o.Name] = math.Ldexp(float64(o.Bound), -e.costs.ProvenBits)
 	}
 	return enclosure.DecodeStrict(lines, results, bounds).Label != ""
@@ -191,16 +192,16 @@ func verdict(r *report.Report) error {
 
 // reportInputs adds the published names to the report, and the comparison with the production
 // system. The columns that this comparison has read do not count as ignored.
-func reportInputs(d *draft) {
-	r, checked := d.report, d.job.options.CheckedColumns()
-	r.Scores = d.job.judge.Production
+func reportInputs(d *draft.Draft) {
+	r, checked := d.Report, d.Job.Options.CheckedColumns()
+	r.Scores = d.Job.Judge.Production
 	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
 		return slices.ContainsFunc(checked, func(c string) bool { return inputs.SamePlain(c, name) })
 	})
 
-	names, warnings := d.job.table.Client.PublishedNames(d.recipe.Encode)
+	names, warnings := d.Job.Table.Client.PublishedNames(d.Recipe.Encode)
 	r.Names = names
-	d.warnings = append(d.warnings, warnings...)
+	d.Warnings = append(d.Warnings, warnings...)
 }
 
 const (
@@ -221,7 +222,8 @@ func (e *examination) bounds(r *report.Report) report.Bounds {
 		if e.Labels != nil {
 			size = slices.Max(largest)
 		}
-		b.Errors[n.Name] = num.RoundUp(n.Largest + noiseDeviations*e.noise[c] + judge.Float32Error*size)
+		b.Errors[n.Name] = num.RoundUp(n.Largest + draft.NoiseDeviations*e.noise[c] +
+			judge.Float32Error*size)
 	}
 	return b
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -31,7 +32,7 @@ var (
 type Draft struct {
 	*report.Report
 
-	draft *draft
+	draft *draft.Draft
 }
 
 // Convert is [Import] without the build and the larger blocks, which take most of the time.
@@ -45,44 +46,44 @@ func Convert(ctx context.Context, o spec.Options) (*Draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Draft{d.report, d}, nil
+	return &Draft{d.Report, d}, nil
 }
 
 // Ask answers a request without encryption.
 func (d *Draft) Ask(request string) (hostcall.Answer, error) {
-	w, err := newTwin(d.draft)
+	w, err := draft.NewTwin(d.draft)
 	if err != nil {
 		return hostcall.Answer{}, err
 	}
-	results, err := w.results([]byte(request))
+	results, err := w.Results([]byte(request))
 	if err != nil {
 		return hostcall.Answer{}, err
 	}
-	return w.decode(results)
+	return w.Decode(results)
 }
 
 // Reexamine changes the recipe, and examines the draft again.
 func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) error {
 
-	change(d.draft.recipe)
+	change(d.draft.Recipe)
 	return examineDraft(ctx, d.draft)
 }
 
 // IntendedUse returns the text that a refusal quotes.
-func (d *Draft) IntendedUse() string { return d.draft.manifest.IntendedUse }
+func (d *Draft) IntendedUse() string { return d.draft.Manifest.IntendedUse }
 
 // Read reads a table as a client does.
 func (d *Draft) Read(table []byte) (*rows.List, error) {
-	return rows.Read(table, d.draft.manifest, d.draft.about, rows.Options{})
+	return rows.Read(table, d.draft.Manifest, d.draft.About, rows.Options{})
 }
 
 // Notices returns a client's warnings about a request.
 func (d *Draft) Notices(request string) []string {
-	parsed, err := hostcall.ParseRequest(d.draft.manifest, []byte(request))
+	parsed, err := hostcall.ParseRequest(d.draft.Manifest, []byte(request))
 	if err != nil {
 		return nil
 	}
-	return d.draft.about.Notices(d.draft.manifest, parsed)
+	return d.draft.About.Notices(d.draft.Manifest, parsed)
 }
 
 // WriteFront reads a table for a model, and writes the client's lines.
@@ -98,43 +99,43 @@ func WriteFront(m *onnx.Model, table []byte) error {
 	return err
 }
 
-func (d *Draft) Manifest() *abi.Manifest { return d.draft.manifest }
+func (d *Draft) Manifest() *abi.Manifest { return d.draft.Manifest }
 
 // Source returns the draft's recipe and weights.
-func (d *Draft) Source() string { return d.draft.recipe.Text() + string(d.draft.model) }
+func (d *Draft) Source() string { return d.draft.Recipe.Text() + string(d.draft.Model) }
 
 // Asker is [Draft.Ask] for many requests.
 func (d *Draft) Asker(t *testing.T) func(request string) (hostcall.Answer, error) {
 	t.Helper()
-	w, err := newTwin(d.draft)
+	w, err := draft.NewTwin(d.draft)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return func(request string) (hostcall.Answer, error) {
-		results, err := w.results([]byte(request))
+		results, err := w.Results([]byte(request))
 		if err != nil {
 			return hostcall.Answer{}, err
 		}
-		return w.decode(results)
+		return w.Decode(results)
 	}
 }
 
 // Range returns the range of a column as the module states it.
 func (d *Draft) Range(column string) (low, high float64) {
-	in := d.draft.about.Languages["en"].Inputs[column]
+	in := d.draft.About.Languages["en"].Inputs[column]
 	return *in.Min, *in.Max
 }
 
 // Parts returns the files that go into the module, and the weights.
 func (d *Draft) Parts(t *testing.T) (public, secret string) {
 	t.Helper()
-	manifest, texts := sure(show.JSON(d.draft.manifest)), sure(show.JSON(d.draft.about))
-	return d.draft.recipe.Text() + string(manifest) + string(texts), string(d.draft.model)
+	manifest, texts := sure(show.JSON(d.draft.Manifest)), sure(show.JSON(d.draft.About))
+	return d.draft.Recipe.Text() + string(manifest) + string(texts), string(d.draft.Model)
 }
 
 // Faces returns the faces of a sealed draft without their costs.
 func (d *Draft) Faces() (text string) {
-	for _, f := range d.draft.faces {
+	for _, f := range d.draft.Faces {
 		plain := *f
 		plain.Cost = face.Cost{}
 		text += string(plain.Encode())
@@ -146,17 +147,17 @@ func (d *Draft) Faces() (text string) {
 // or rounding. It also returns the error that follows from the manifest.
 func (d *Draft) BoundedAsker(t *testing.T) func(request string) (value, stated float64) {
 	t.Helper()
-	w, bounds := sure(newTwin(d.draft)), make(map[string]float64)
-	for _, o := range w.manifest.Outputs {
+	w, bounds := sure(draft.NewTwin(d.draft)), make(map[string]float64)
+	for _, o := range w.Manifest.Outputs {
 		bounds[o.Name] = float64(o.ErrorPPM*o.Bound) / 1e6
 	}
 	return func(request string) (value, stated float64) {
-		results, err := w.results([]byte(request))
+		results, err := w.Results([]byte(request))
 		if err != nil {
 			t.Fatalf("%s: %v", request, err)
 		}
-		n := sure(w.decode(results)).Numbers[0]
-		ends := enclosure.Decode(d.draft.recipe.Decode, results, bounds).Numbers[n.Name]
+		n := sure(w.Decode(results)).Numbers[0]
+		ends := enclosure.Decode(d.draft.Recipe.Decode, results, bounds).Numbers[n.Name]
 		return n.Value, max(n.Value-ends[0], ends[1]-n.Value)
 	}
 }
@@ -168,17 +169,17 @@ func sure[T any](v T, err error) T {
 	return v
 }
 
-func (d *Draft) Recipe() *recipe.Recipe { return d.draft.recipe }
+func (d *Draft) Recipe() *recipe.Recipe { return d.draft.Recipe }
 
 // Effects returns the adverse effect of each reason on a request.
 func (d *Draft) Effects(request []byte) (effects []float64, err error) {
-	w, err := newTwin(d.draft)
+	w, err := draft.NewTwin(d.draft)
 	if err != nil {
 		return nil, err
 	}
-	results, err := w.results(request)
-	for g := 0; g < len(w.texts.Reasons.Groups) && err == nil; g++ {
-		effects = append(effects, w.texts.Reasons.Gain*results[about.ReasonOutput(g)][0])
+	results, err := w.Results(request)
+	for g := 0; g < len(w.Texts.Reasons.Groups) && err == nil; g++ {
+		effects = append(effects, w.Texts.Reasons.Gain*results[about.ReasonOutput(g)][0])
 	}
 	return effects, err
 }
@@ -186,8 +187,8 @@ func (d *Draft) Effects(request []byte) (effects []float64, err error) {
 // StatedErrors returns the error of a raw score that each Plan states for encryption alone, without
 // the rounding of an answer.
 func (d *Draft) StatedErrors() (errs []float64) {
-	gain := d.Sealed.Rounding / d.draft.stated
-	for _, f := range d.draft.faces {
+	gain := d.Sealed.Rounding / d.draft.StatedError
+	for _, f := range d.draft.Faces {
 		errs = append(errs, gain*math.Ldexp(float64(cmp.Or(f.Noise, f.Forest.Noise)), -forest.Frac))
 	}
 	return errs

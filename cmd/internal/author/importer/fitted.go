@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -86,8 +87,8 @@ func (f *fitted) measure(reach float64) {
 	f.limit = reach / f.gain
 }
 
-// gainFor returns the smallest power of two that brings reach within [scoreSize].
-func gainFor(reach float64) float64 { return math.Ldexp(1, num.ShiftFor(reach)) / scoreSize }
+// gainFor returns the smallest power of two that brings reach within [draft.ScoreSize].
+func gainFor(reach float64) float64 { return math.Ldexp(1, num.ShiftFor(reach)) / draft.ScoreSize }
 
 // answers returns the model's scores for rows of the client's vector. For each row, outside has the
 // largest ratio of a value to its bound: above 1, a client refuses the request.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -27,8 +28,10 @@ const (
 )
 
 // evaluateTrees makes the Brain in which the node finds the leaves.
-func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
-	if s.options.Edges == spec.EdgesData {
+func (s *search) evaluateTrees(
+	ctx context.Context, e *ensemble, t *inputs.Table,
+) (*draft.Draft, error) {
+	if s.Options.Edges == spec.EdgesData {
 		var err error
 		if e, err = s.roundThresholds(e, t); err != nil {
 			return nil, err

@@ -60,6 +60,6 @@ func (s *search) hideWeights(t *inputs.Table) *fitted {
 	score := num.Affine{Parts: []num.Matrix{last}, Offset: make([]float64, len(after.Offset))}
 	f.layers = []fittedLayer{{kind: graph.StepScores, arguments: []num.Affine{score}}}
 	s.x = t.Client.Vectors(t.Rows)
-	f.fitScores(s.x.Select(s.known), 0)
+	f.fitScores(s.x.Select(s.Known), 0)
 	return f
 }

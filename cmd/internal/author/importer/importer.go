@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
@@ -43,11 +44,11 @@ func (f Format) compile(ctx context.Context, o spec.Options) (*report.Report, er
 	if err != nil {
 		return nil, err
 	}
-	return d.write(ctx)
+	return d.Write(ctx)
 }
 
 // convert is [Format.attempt] with advice for a model that misses the limits.
-func (f Format) convert(ctx context.Context, o spec.Options) (*draft, error) {
+func (f Format) convert(ctx context.Context, o spec.Options) (*draft.Draft, error) {
 	d, err := f.attempt(ctx, o)
 	if missed, ok := errors.AsType[*judge.LimitError](err); ok {
 		return nil, offering(f.advise(ctx, o, missed, finalReport(d, o)), missed.Offer)
@@ -57,7 +58,7 @@ func (f Format) convert(ctx context.Context, o spec.Options) (*draft, error) {
 
 // attempt reads the files, and returns a draft that meets the limits. If a finished draft misses
 // them, attempt returns it with the error.
-func (f Format) attempt(ctx context.Context, o spec.Options) (*draft, error) {
+func (f Format) attempt(ctx context.Context, o spec.Options) (*draft.Draft, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func (f Format) attempt(ctx context.Context, o spec.Options) (*draft, error) {
 }
 
 // attemptTerms is [Format.attempt] for an additive model.
-func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft, error) {
+func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft.Draft, error) {
 	m, err := f.readTerms(&o)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft, error
 }
 
 // attemptGraph is [Format.attempt] for a graph of operators.
-func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error) {
+func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft.Draft, error) {
 	// A model with unknown operators comes with an error, but its operators can still be explained.
 	model, unknown := f.readGraph(ctx, o.Model)
 	if model == nil {
@@ -136,8 +137,8 @@ func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error
 	if err != nil {
 		return nil, withOffer(ctx, v, t, o, err)
 	}
-	d.notes = slices.Concat(d.notes, notes, model.Notes)
-	d.warnings = append(d.warnings, model.Warnings...)
+	d.Notes = slices.Concat(d.Notes, notes, model.Notes)
+	d.Warnings = append(d.Warnings, model.Warnings...)
 
 	err = examineDraft(ctx, d)
 	return d, withOffer(ctx, v, t, o, err)

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
@@ -21,22 +22,22 @@ import (
 
 // draftLevelled makes the Brain of a model without trees, in a parameter set that has enough
 // levels for it.
-func draftLevelled(ctx context.Context, job *Job, v *split.View) (*draft, error) {
+func draftLevelled(ctx context.Context, job *draft.Job, v *split.View) (*draft.Draft, error) {
 	s := &search{Job: *job}
-	return s.lowerNetwork(ctx, v.Mapper(ctx, job.table.Client), v, job.table)
+	return s.lowerNetwork(ctx, v.Mapper(ctx, job.Table.Client), v, job.Table)
 }
 
 // lowerNetwork recovers the model's layers, and finds a recipe for them.
 func (s *search) lowerNetwork(
 	ctx context.Context, m *split.Mapper, v *split.View, t *inputs.Table,
-) (*draft, error) {
+) (*draft.Draft, error) {
 	if err := s.checkSize(v); err != nil {
 		return nil, err
 	}
-	if err := checkChain(m, v.Analysis); err != nil && s.options.Params == "" {
+	if err := checkChain(m, v.Analysis); err != nil && s.Options.Params == "" {
 		return nil, err
 	}
-	s.options.Progress("reading the weights")
+	s.Options.Progress("reading the weights")
 	var err error
 	if s.network, err = layersOf(m, v.Analysis); err != nil {
 		return nil, err
@@ -55,19 +56,21 @@ func (s *search) lowerNetwork(
 	if err != nil {
 		return nil, err
 	}
-	return d, s.roundScores(d, sums, nil)
+	return d, s.RoundScores(d, sums, nil)
 }
 
 // lowerLayers finds a recipe for the search's network.
-func (s *search) lowerLayers(ctx context.Context, v *split.View, t *inputs.Table) (*draft, error) {
-	if s.options.Sealed {
+func (s *search) lowerLayers(
+	ctx context.Context, v *split.View, t *inputs.Table,
+) (*draft.Draft, error) {
+	if s.Options.Sealed {
 		err := s.checkAnswer(len(s.network.scores().Offset), len(s.network.layers) == 1)
 		if err = cmp.Or(err, s.conceal(t)); err != nil {
 			return nil, err
 		}
 	}
 	s.x = t.Client.Vectors(t.Rows)
-	if s.options.Sealed {
+	if s.Options.Sealed {
 		d, err := s.sealProjected(ctx, t)
 		reason, ok := errors.AsType[unprojectedError](err)
 		if !ok {
@@ -85,14 +88,16 @@ func (s *search) lowerLayers(ctx context.Context, v *split.View, t *inputs.Table
 }
 
 // lowerHidden fits polynomials to the activations of a network with hidden layers.
-func (s *search) lowerHidden(ctx context.Context, v *split.View, t *inputs.Table) (*draft, error) {
+func (s *search) lowerHidden(
+	ctx context.Context, v *split.View, t *inputs.Table,
+) (*draft.Draft, error) {
 	if err := s.checkDepth(); err != nil {
 		return nil, err
 	}
-	s.options.Progress("generating examples")
-	known := s.x.Select(s.known)
+	s.Options.Progress("generating examples")
+	known := s.x.Select(s.Known)
 	// The axes of a sphere would show the scaler and the size of each column's weights.
-	if s.network.homogeneous() && known.Cols <= sphereMax && !s.options.Sealed {
+	if s.network.homogeneous() && known.Cols <= sphereMax && !s.Options.Sealed {
 		s.network.project(known)
 		t.Client.Extrapolates = true
 	}
@@ -115,7 +120,7 @@ func (s *search) lowerHidden(ctx context.Context, v *split.View, t *inputs.Table
 		missed.Slow = s.network.units() > slowUnits
 	}
 	if err == nil && v.Unpooled != nil {
-		d.notes = append(d.notes, poolNote)
+		d.Notes = append(d.Notes, poolNote)
 	}
 	return d, err
 }
@@ -133,7 +138,7 @@ func (n *network) units() (count int) {
 
 // checkSize refuses a network that is too wide, before its weights are recovered.
 func (s *search) checkSize(v *split.View) error {
-	if _, err := fhe.ParamsByName(s.options.Params); err != nil && s.options.Params != "" {
+	if _, err := fhe.ParamsByName(s.Options.Params); err != nil && s.Options.Params != "" {
 		return err
 	}
 	sets := s.sets(nil)
@@ -180,7 +185,7 @@ func tooDeep(levels int) spec.Problem {
 
 // checkDepth refuses a network that no parameter set fits even at the first degrees.
 func (s *search) checkDepth() error {
-	if s.options.Degree > abi.PolyDegreeMax && len(s.network.stages()) > 0 {
+	if s.Options.Degree > abi.PolyDegreeMax && len(s.network.stages()) > 0 {
 		return spec.Problem{
 			What: fmt.Sprintf("--degree is at most %d", abi.PolyDegreeMax),
 			Try:  "omit --degree",
@@ -191,11 +196,11 @@ func (s *search) checkDepth() error {
 	}
 	levels, _ := s.network.levels(s.lowest())
 	p := tooDeep(levels)
-	if s.options.Degree > 2 {
+	if s.Options.Degree > 2 {
 		p.Try = "omit --degree"
 	}
-	if s.options.Params != "" && levels <= levelsMax {
-		p.What = fmt.Sprintf("the network's %d levels do not fit %s", levels, s.options.Params)
+	if s.Options.Params != "" && levels <= levelsMax {
+		p.What = fmt.Sprintf("the network's %d levels do not fit %s", levels, s.Options.Params)
 		p.Try = "omit --params"
 	}
 	return p
@@ -203,7 +208,7 @@ func (s *search) checkDepth() error {
 
 // orOtherParams returns the advice, unless the parameter set was named.
 func (s *search) orOtherParams(advice string) string {
-	if s.options.Params != "" {
+	if s.Options.Params != "" {
 		return "omit --params"
 	}
 	return advice
@@ -226,7 +231,7 @@ func (s *search) linear(c *inputs.Client) *fitted {
 			more = max(more, num.MaxAbs(p.Weights))
 		}
 	}
-	f.fitScores(s.x.Select(s.known), more)
+	f.fitScores(s.x.Select(s.Known), more)
 	return f
 }
 
@@ -236,12 +241,12 @@ func (s *search) objective() objective {
 	// answers the scores themselves.
 	o := objective{squares: 0.002, logits: 1}
 	switch {
-	case s.judge.Labels == nil:
+	case s.Judge.Labels == nil:
 		return objective{}
-	case !s.judge.Ending.Shares():
+	case !s.Judge.Ending.Shares():
 		o.squares = 0.02
 	}
-	if s.judge.Ending.Least {
+	if s.Judge.Ending.Least {
 		o.logits = -1
 	}
 	return o
@@ -251,9 +256,9 @@ func (s *search) objective() objective {
 // the first that can be deployed at all.
 func (s *search) choose(
 	ctx context.Context, t *inputs.Table, good, short []candidate,
-) (*draft, error) {
+) (*draft.Draft, error) {
 	var (
-		unproven *draft
+		unproven *draft.Draft
 		failure  error
 	)
 	for i, c := range good {
@@ -265,7 +270,7 @@ func (s *search) choose(
 		}
 		d, err := s.draft(ctx, t, c.fitted)
 		switch {
-		case err == nil && (s.options.Sealed || !d.manifest.NeedsRerun()):
+		case err == nil && (s.Options.Sealed || !d.Manifest.NeedsRerun()):
 			return d, nil
 		case err == nil:
 			unproven = cmp.Or(unproven, d)
@@ -296,8 +301,8 @@ func (s *search) checkAnswer(scores int, linear bool) error {
 	if linear && scores < abi.OutputsMax {
 		numbers = scores
 	}
-	bits := s.options.AnswerBits
-	if !s.options.Sealed || numbers*bits <= blind.AnswerBitsMax {
+	bits := s.Options.AnswerBits
+	if !s.Options.Sealed || numbers*bits <= blind.AnswerBitsMax {
 		return nil
 	}
 	p := spec.Problem{

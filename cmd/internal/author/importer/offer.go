@@ -62,7 +62,7 @@ func bootstrapOffer(ctx context.Context, v *split.View, t *inputs.Table, o spec.
 	case err != nil:
 		return ""
 	}
-	return offer + ", which takes " + report.BootstrapText(d.report.Costs) +
+	return offer + ", which takes " + report.BootstrapText(d.Report.Costs) +
 		". Its accuracy has not been tested"
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
@@ -36,8 +37,8 @@ func (e unprojectedError) Error() string { return string(e) }
 func (s *search) checkProjection(c *inputs.Client) error {
 	n := s.network
 	switch scores := len(n.scores().Offset); {
-	case s.options.Outside != "" && s.options.Outside != spec.OutsideWarn:
-		return unprojectedError("--outside is " + s.options.Outside)
+	case s.Options.Outside != "" && s.Options.Outside != spec.OutsideWarn:
+		return unprojectedError("--outside is " + s.Options.Outside)
 	case len(n.layers) > 1 && !n.homogeneous():
 		return unprojectedError("the model is neither linear nor a ReLU network")
 	case s.ranged != "":
@@ -58,23 +59,23 @@ const errInaccurate = unprojectedError("no polynomials that fit are accurate for
 
 // sealProjected makes the Brain of a sealed model whose client projects its vector. It returns an
 // [unprojectedError] if that is not possible.
-func (s *search) sealProjected(ctx context.Context, t *inputs.Table) (*draft, error) {
+func (s *search) sealProjected(ctx context.Context, t *inputs.Table) (*draft.Draft, error) {
 	if err := s.checkProjection(t.Client); err != nil {
 		return nil, err
 	}
 	// A failure must leave the search and the client as they are.
 	own, c := *s, *t.Client
 	own.network, own.domain = s.network.clone(), &domain{client: t.Client, sphere: true}
-	if own.options.ChooseBits {
-		own.options.AnswerBits = abi.AnswerBitsMax
+	if own.Options.ChooseBits {
+		own.Options.AnswerBits = abi.AnswerBitsMax
 	}
-	own.network.sphere = publicSphere(s.x.Select(s.known), c.Slots)
+	own.network.sphere = publicSphere(s.x.Select(s.Known), c.Slots)
 	own.network.absorb(len(own.network.layers) > 1 && own.network.hasSpareColumn())
 	f, err := own.fitProjected(ctx)
 	if err != nil {
 		return nil, err
 	}
-	t.Client.Outside, t.Client.Extrapolates, t.Client.Projected = s.options.Outside, true, true
+	t.Client.Outside, t.Client.Extrapolates, t.Client.Projected = s.Options.Outside, true, true
 	d, err := own.draft(ctx, t, f)
 	if errors.Is(err, spec.ErrModel) {
 		*t.Client = c
@@ -86,14 +87,14 @@ func (s *search) sealProjected(ctx context.Context, t *inputs.Table) (*draft, er
 // keepRanges tells the author that a sealed model is bounded by its columns' ranges, or refuses it
 // if the options ask for answers outside them.
 func (s *search) keepRanges(reason error) error {
-	if s.options.Outside == spec.OutsideWarn {
+	if s.Options.Outside == spec.OutsideWarn {
 		return spec.Problem{
 			What: fmt.Sprint("this sealed model cannot answer outside its columns' ranges, because ",
 				reason),
 			Try: "omit --outside, or use --outside clamp",
 		}
 	}
-	s.judge.Notes = append(s.judge.Notes, fmt.Sprint("approximate: clients must keep to the columns' "+
+	s.Judge.Notes = append(s.Judge.Notes, fmt.Sprint("approximate: clients must keep to the columns' "+
 		"ranges, and the stated error covers only the rounding, because ", reason))
 	return nil
 }
@@ -102,7 +103,7 @@ func (s *search) keepRanges(reason error) error {
 // power of two, and its mean in quarters of that. A few hundred rows understate the deviation of a
 // sparse column, so it counts as at least an eighth of the range.
 func publicSphere(x num.Grid, slots []inputs.Slot) *sphere {
-	s := &sphere{Vector: inputs.VectorName, Factor: factorVector, Radius: 1}
+	s := &sphere{Vector: inputs.VectorName, Factor: draft.FactorVector, Radius: 1}
 	means, deviations := num.Moments([]num.Grid{x})
 	for c, mean := range means {
 		seen := point(x.Values[c])
@@ -124,7 +125,7 @@ func publicSphere(x num.Grid, slots []inputs.Slot) *sphere {
 func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 	const margin = 20
 	degrees := []int{14, 30, 62, 126, 254, projectedDegreeMax}
-	switch d := s.options.Degree; {
+	switch d := s.Options.Degree; {
 	case s.network.curves() == 0:
 		return s.projected(nil), nil
 	case d > projectedDegreeMax+1 || d != 0 && d < degrees[0]:
@@ -138,7 +139,7 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 		if len(s.sets(all)) == 0 {
 			break
 		}
-		s.options.Progress(fmt.Sprint("trying polynomials of degree ", degree))
+		s.Options.Progress(fmt.Sprint("trying polynomials of degree ", degree))
 		f := s.projected(all)
 		scores, refused, err := s.answers(ctx, f)
 		if err != nil {
@@ -215,12 +216,12 @@ func bentSeries(left, right float64, degree int) (c []float64, off span) {
 // stateErrors declares the error of each output of a projected Brain. To the error of the
 // polynomials it adds the noise of encryption, the quantisation of a dot product's weights, and the
 // precision of the 32-bit floats in the model's file, whose scaler subtracts the centres.
-func (f *fitted) stateErrors(out deployment, slots []inputs.Slot) error {
-	noise, err := out.compiled.Noise()
+func (f *fitted) stateErrors(out draft.Deployment, slots []inputs.Slot) error {
+	noise, err := out.Compiled.Noise()
 	if err != nil {
 		return err
 	}
-	m, centres, weights := out.draft.manifest, make([]float64, len(slots)), 0.0
+	m, centres, weights := out.Draft.Manifest, make([]float64, len(slots)), 0.0
 	for c, s := range slots {
 		centres[c] = (f.sphere.Axes[2*c] + math.Ldexp(s.Middle, -s.Shift)) * f.sphere.Axes[2*c+1]
 	}
@@ -241,7 +242,7 @@ func (f *fitted) stateErrors(out deployment, slots []inputs.Slot) error {
 	for k := range m.Outputs {
 		o := &m.Outputs[k]
 		at := slices.IndexFunc(noise.Outputs, func(n fhe.OutputNoise) bool { return n.Name == o.Name })
-		off := math.Ldexp(noiseDeviations, -noise.Outputs[at].HonestBits)
+		off := math.Ldexp(draft.NoiseDeviations, -noise.Outputs[at].HonestBits)
 		if k < len(f.errors) {
 			off += math.Ldexp(terms(k, float64(o.Bound)), -23) + f.errors[k] + weights
 		}

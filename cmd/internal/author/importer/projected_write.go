@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -30,7 +31,7 @@ func (w *writer) separately(a num.Affine, dots bool) {
 		}
 	}
 	for r, sum := range sums {
-		w.lines = append(w.lines, &recipe.Output{Output: scoreName(r, len(sums)), A: sum})
+		w.lines = append(w.lines, &recipe.Output{Output: draft.ScoreName(r, len(sums)), A: sum})
 	}
 }
 
@@ -43,7 +44,7 @@ func (w *writer) projectedDots(f *fitted) {
 	w.fracMax = dotFraction(largest)
 	w.inputs(f)
 	w.separately(a, true)
-	w.results[factorAtom] = w.weighted(recipe.Dot, []float64{1}, factorVector)
+	w.results[factorAtom] = w.weighted(recipe.Dot, []float64{1}, draft.FactorVector)
 }
 
 // series writes a Chebyshev series for a vector of that length. One beyond [abi.PolyDegreeMax] must

@@ -18,13 +18,13 @@ import (
 
 // findReasons gives each leaf of a normalised ensemble an effect for each group of columns.
 func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *inputs.Table) error {
-	s.options.Progress("fitting the reasons")
+	s.Options.Progress("fitting the reasons")
 	r := new(report.Reasons)
 	f := new(attribution.Forest)
-	if err := groupColumns(r, f, e, t.Client, s.options.Reasons); err != nil {
+	if err := groupColumns(r, f, e, t.Client, s.Options.Reasons); err != nil {
 		return err
 	}
-	weights, err := s.adverseScore(r, e.scores(t, s.known))
+	weights, err := s.adverseScore(r, e.scores(t, s.Known))
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *inputs.Table) 
 	for _, row := range t.Rows {
 		rows = append(rows, t.Client.Numbers(row))
 	}
-	for _, i := range s.known {
+	for _, i := range s.Known {
 		known = append(known, rows[i])
 	}
 	for _, i := range inputs.HoldOut(len(rows)).HeldOut {
@@ -142,7 +142,7 @@ func groupColumns(
 // they divide. A weight is the mean slope of the adverse number in that score over the rows, so a
 // single score gets a sign, and the folds of a mean get about equal shares.
 func (s *sealer) adverseScore(r *report.Reasons, scores num.Grid) ([]float64, error) {
-	j, adverse := s.judge, s.options.Adverse
+	j, adverse := s.Judge, s.Options.Adverse
 	target, sign := inputs.FindLabel(adverse, j.Labels), 1.0
 	switch {
 	case len(j.Numbers) > 1:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
@@ -13,7 +14,7 @@ import (
 // lowerGraph chooses the method for an evaluated graph, and returns its draft.
 func lowerGraph(
 	ctx context.Context, v *split.View, t *inputs.Table, o spec.Options,
-) (*draft, error) {
+) (*draft.Draft, error) {
 	if o.Bootstrap {
 		d, err := lowerDeep(ctx, v, t, o, importBudget())
 		v.Bootstrapped = err == nil
@@ -27,7 +28,7 @@ func lowerGraph(
 		return nil, err
 	}
 
-	job, err := NewJob(v, t, o)
+	job, err := draft.NewJob(v, t, o)
 	if err != nil {
 		return nil, err
 	}
@@ -52,14 +53,14 @@ func lowerGraph(
 }
 
 // lowerTrees chooses the method for trees that have not been normalised, and returns its draft.
-func lowerTrees(ctx context.Context, job *Job, e *ensemble) (*draft, error) {
+func lowerTrees(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, error) {
 	sums := e.sums()
-	if err := e.normalise(job.judge.Labels == nil); err != nil {
+	if err := e.normalise(job.Judge.Labels == nil); err != nil {
 		return nil, err
 	}
 
 	method := draftPublicTrees
-	if job.options.Sealed {
+	if job.Options.Sealed {
 		method = sealTrees
 	}
 	d, note, err := method(ctx, job, e)
@@ -67,10 +68,10 @@ func lowerTrees(ctx context.Context, job *Job, e *ensemble) (*draft, error) {
 		return nil, err
 	}
 
-	if err := job.roundScores(d, sums, e.gains); err != nil {
+	if err := job.RoundScores(d, sums, e.gains); err != nil {
 		return nil, err
 	}
-	d.notes = append(d.notes, note)
+	d.Notes = append(d.Notes, note)
 	e.complete(d)
 	return d, nil
 }
@@ -88,8 +89,8 @@ func lowerTrees(ctx context.Context, job *Job, e *ensemble) (*draft, error) {
 // forests. Otherwise it is tried only after an [inexactError], and the draft then gets a
 // warning, so that an author never receives a grid unawares. If the grid refuses the model too,
 // the error describes the limit of the exact method, which is the default.
-func sealTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
-	if job.options.WantsGrid() {
+func sealTrees(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, string, error) {
+	if job.Options.WantsGrid() {
 		return draftOnGrid(ctx, job, e)
 	}
 
@@ -106,7 +107,7 @@ func sealTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, erro
 	if err != nil {
 		return nil, "", err
 	}
-	d.warnings = append(d.warnings, fmt.Sprintf("the answers are approximate, because %s; for exact "+
+	d.Warnings = append(d.Warnings, fmt.Sprintf("the answers are approximate, because %s; for exact "+
 		"ones, %s", limit.What, limit.Try))
 	return d, note, nil
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -230,8 +231,8 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 				reach = max(reach, s.reach())
 			}
 		case l.kind == graph.StepProduct:
-			within(values, factorMax)
-			for i, s := range within(d.of(l.arguments[1], atoms), factorMax) {
+			within(values, draft.FactorMax)
+			for i, s := range within(d.of(l.arguments[1], atoms), draft.FactorMax) {
 				values[i] = values[i].times(s)
 			}
 		case d.sphere: // The arguments of all units fill the interval.

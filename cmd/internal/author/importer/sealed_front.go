@@ -98,7 +98,7 @@ func (s *search) hiddenSlots(
 		}
 		at := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.Source })
 		if at < 0 {
-			at, axes = len(axes), append(axes, newAxis(t, s.known, g.Source))
+			at, axes = len(axes), append(axes, newAxis(t, s.Known, g.Source))
 		}
 		h := hiddenSlot{index: i, formula: f}
 		h.of = func(v inputs.Cell) float64 { return slotElement(own, g.At(v), slots) }
@@ -164,11 +164,11 @@ func (s *search) conceal(t *inputs.Table) error {
 	}
 	if slices.ContainsFunc(r.to, func(s inputs.Slot) bool { return s.Kind == inputs.SlotStep }) {
 		s.ranged = cmp.Or(s.ranged, stepped[0].col.Name)
-		s.judge.Notes = append(s.judge.Notes, fmt.Sprintf("the first steps (%s) have trained "+
+		s.Judge.Notes = append(s.Judge.Notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
 			show.List(c.Steps())))
 		if len(s.network.layers) == 1 {
-			s.judge.Warnings = append(s.judge.Warnings, "the answers are approximate, because a number "+
+			s.Judge.Warnings = append(s.Judge.Warnings, "the answers are approximate, because a number "+
 				"near the edge of a bin can get the neighbouring bin's weight; for exact bins, pass "+
 				"additive=True to Python's export, or import the model as PMML or as a table of bins")
 		}

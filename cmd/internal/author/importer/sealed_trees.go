@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
@@ -55,15 +56,17 @@ const gridNote = "approximate: each threshold has moved to the grid, so a number
 
 // draftOnGrid makes a sealed Brain of a normalised ensemble whose thresholds move to a public grid,
 // and returns a note that tells the author so. Even a failure changes the ensemble and the client.
-func draftOnGrid(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
+func draftOnGrid(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, string, error) {
 	s := &search{Job: *job}
-	d, err := s.sealOnGrid(ctx, e, job.table)
+	d, err := s.sealOnGrid(ctx, e, job.Table)
 	return d, gridNote, err
 }
 
 // sealOnGrid makes the Brain in which the node finds the leaves on the coarsest grids that keep the
 // answers.
-func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
+func (s *search) sealOnGrid(
+	ctx context.Context, e *ensemble, t *inputs.Table,
+) (*draft.Draft, error) {
 	e.narrow()
 	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.Client); p.What != "" {
 		if e.leaves > sealedLeavesMax && len(e.trees) <= sealedLeavesMax/8 {
@@ -91,14 +94,14 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *inputs.Table) (
 	if e.depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
 		total = min(room, num.Period(4*e.leaves))
 	}
-	if s.options.Grid != 0 && (e.depth > 1 || s.options.Grid < total) {
-		total = s.options.Grid
+	if s.Options.Grid != 0 && (e.depth > 1 || s.Options.Grid < total) {
+		total = s.Options.Grid
 	}
 	for ; ; total = min(2*total, spec.GridMax) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		s.options.Progress(fmt.Sprintf("moving the thresholds to a grid of %d numbers", total))
+		s.Options.Progress(fmt.Sprintf("moving the thresholds to a grid of %d numbers", total))
 		slots := forest.choose(nil, total)
 		if len(slots) > spec.GridMax {
 			return nil, spec.Problem{
@@ -108,9 +111,9 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *inputs.Table) (
 			}
 		}
 		boxes := forest.boxes()
-		same := s.judge.Compare(forest.scores(boxes, t, s.known), s.known)
+		same := s.Judge.Compare(forest.scores(boxes, t, s.Known), s.Known)
 		// Grids beyond the room of a Plan for one row are tried only to avoid a refusal.
-		enough, fixed := same.Enough(), s.options.Grid != 0
+		enough, fixed := same.Enough(), s.Options.Grid != 0
 		if enough && (fixed || total >= room || 1-same.Share <= differMax) {
 			t.Client.Send(slots)
 			s.blockOnly = e.depth > 1 && len(slots) > room
@@ -150,7 +153,7 @@ func (f *sealedForest) columnsOnPath() int {
 
 func (s *search) draftBoxes(
 	ctx context.Context, t *inputs.Table, forest *sealedForest, boxes []box,
-) (*draft, error) {
+) (*draft.Draft, error) {
 	depth := 0
 	for _, b := range boxes {
 		depth = max(depth, len(b.cells))
@@ -181,7 +184,7 @@ func (s *search) newSealedForest(e *ensemble, t *inputs.Table) (*sealedForest, e
 		}
 		i := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.Source })
 		if i < 0 {
-			i, axes = len(axes), append(axes, newAxis(t, s.known, g.Source))
+			i, axes = len(axes), append(axes, newAxis(t, s.Known, g.Source))
 			axes[i].reached = reaches
 		}
 		axes[i].isolate(g.Sentinels()...)

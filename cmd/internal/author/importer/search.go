@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -17,7 +18,7 @@ import (
 // search looks for the cheapest Brain that answers as the model does.
 type search struct {
 	// Job is a copy, so that a copy of the search can try other options.
-	Job
+	draft.Job
 
 	network *network
 	// x has the client's vector for each row.
@@ -86,7 +87,7 @@ func (s *search) ample(c candidate) bool {
 	if slices.ContainsFunc(c.same.Numbers, func(n judge.NumberError) bool { return n.Over > 0 }) {
 		return false
 	}
-	if !cheap && len(c.same.Numbers) > 0 && s.judge.Labels != nil && s.judge.Ending.Shares() {
+	if !cheap && len(c.same.Numbers) > 0 && s.Judge.Labels != nil && s.Judge.Ending.Shares() {
 		return c.same.NumberExcess() <= excessMax
 	}
 	return c.relative <= relativeMax
@@ -118,7 +119,7 @@ func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate
 		atoms []map[string]num.Grid
 	)
 	for _, degrees := range lists {
-		s.options.Progress("fitting polynomials of degree " + strings.Trim(fmt.Sprint(degrees), "[]"))
+		s.Options.Progress("fitting polynomials of degree " + strings.Trim(fmt.Sprint(degrees), "[]"))
 		a, own, err := e.approximate(ctx, degrees)
 		if err != nil {
 			return candidate{}, err
@@ -143,7 +144,7 @@ func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate
 
 // answers returns the scores of the known rows, and whether a client would refuse each.
 func (s *search) answers(ctx context.Context, f *fitted) (all num.Grid, refused []bool, err error) {
-	for rows := range slices.Chunk(s.known, batchRows) {
+	for rows := range slices.Chunk(s.Known, batchRows) {
 		if err := ctx.Err(); err != nil {
 			return num.Grid{}, nil, err
 		}
@@ -161,12 +162,12 @@ func (s *search) answers(ctx context.Context, f *fitted) (all num.Grid, refused 
 // agreement judges the result of [search.answers]. A refused row counts as a changed label.
 func (s *search) agreement(scores num.Grid, refused []bool) judge.Agreement {
 	var answered, rows []int
-	for i, row := range s.known[:len(refused)] {
+	for i, row := range s.Known[:len(refused)] {
 		if !refused[i] {
 			answered, rows = append(answered, i), append(rows, row)
 		}
 	}
-	a := s.judge.Compare(scores.Select(answered), rows)
+	a := s.Judge.Compare(scores.Select(answered), rows)
 	a.Rows, a.Differ = len(refused), a.Differ+len(refused)-len(rows)
 	a.Share *= float64(len(rows)) / float64(max(1, a.Rows))
 	return a
@@ -175,11 +176,11 @@ func (s *search) agreement(scores num.Grid, refused []bool) judge.Agreement {
 // blur adds about the error of rounding to the scores of a sealed network, so that the search
 // prefers polynomials with tighter bounds. The finished Brain is judged with the exact error.
 func (s *search) blur(f *fitted, scores num.Grid) {
-	if !s.options.Sealed {
+	if !s.Options.Sealed {
 		return
 	}
 	random := learn.NewRandom(1)
-	step := math.Ldexp(f.gain*float64(num.Bound(f.limit)), 1-s.options.AnswerBits)
+	step := math.Ldexp(f.gain*float64(num.Bound(f.limit)), 1-s.Options.AnswerBits)
 	width := step * math.Sqrt(float64(2*num.Period(scores.Cols)-1))
 	for i := range scores.Values {
 		scores.Values[i] += float64(width * (random.Float64() - 0.5))

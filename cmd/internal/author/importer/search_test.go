@@ -54,7 +54,7 @@ func TestSets(t *testing.T) {
 		{[]int{4, 8}, mixedParams, ""},
 	} {
 		got := ""
-		s.options.Params = c.params
+		s.Options.Params = c.params
 		if sets := s.sets(c.degrees); len(sets) > 0 {
 			got = sets[0].Name()
 		}
@@ -62,7 +62,7 @@ func TestSets(t *testing.T) {
 			t.Errorf("degrees %v with %q: got %q, want %q", c.degrees, c.params, got, c.want)
 		}
 	}
-	s.options.Params = ""
+	s.Options.Params = ""
 	if got, want := s.raised([]int{4, 4}), [][]int{{8, 4}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("after degrees 4 and 4: got %v, want %v", got, want)
 	}

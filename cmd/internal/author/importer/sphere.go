@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -22,7 +23,7 @@ import (
 // size for every request, however far out it lies, and low degrees are accurate.
 type sphere recipe.Sphere
 
-// factorAtom names the client's factor t among the atoms. The recipe calls it [factorVector].
+// factorAtom names the client's factor t among the atoms. The recipe calls it [draft.FactorVector].
 const factorAtom = "\x00factor"
 
 // sphereMax bounds the elements of a projected vector, each of which lengthens the recipe.
@@ -40,7 +41,9 @@ func (n *network) homogeneous() bool {
 // project rewrites a homogeneous network for projected vectors. x has the client's vectors of the
 // rows that are not held out.
 func (n *network) project(x num.Grid) {
-	n.sphere = &sphere{Vector: inputs.VectorName, Factor: factorVector, Radius: 1, Axes: n.axes(x)}
+	n.sphere = &sphere{
+		Vector: inputs.VectorName, Factor: draft.FactorVector, Radius: 1, Axes: n.axes(x),
+	}
 	n.sphere.scale(x)
 	n.sphere.enlarge(x)
 	n.absorb(n.hasSpareColumn())
@@ -154,16 +157,17 @@ func (s *sphere) absorb(p num.Matrix, bias []float64) num.Matrix {
 
 // declare adds the projection to a draft. Decoding has no access to the request, so the factor goes
 // to the node as an input and comes back as an output, which is the result echo.
-func (s *sphere) declare(d *draft, echo string) {
-	m, r := d.manifest, d.recipe
+func (s *sphere) declare(d *draft.Draft, echo string) {
+	m, r := d.Manifest, d.Recipe
 	m.Inputs = append(m.Inputs, abi.Input{
-		Name: factorVector, Packing: abi.PackSlots, Length: 1, Bound: 1,
+		Name: draft.FactorVector, Packing: abi.PackSlots, Length: 1, Bound: 1,
 	})
-	m.Outputs = append(m.Outputs, abi.Output{Name: factorVector, Length: 1, Bound: 1})
-	r.Encode = append(r.Encode, &recipe.Vector{Name: factorVector, Length: 1}, (*recipe.Sphere)(s))
-	r.Infer = append(r.Infer, &recipe.Output{Output: factorVector, A: echo})
+	m.Outputs = append(m.Outputs, abi.Output{Name: draft.FactorVector, Length: 1, Bound: 1})
+	r.Encode = append(r.Encode, &recipe.Vector{Name: draft.FactorVector, Length: 1},
+		(*recipe.Sphere)(s))
+	r.Infer = append(r.Infer, &recipe.Output{Output: draft.FactorVector, A: echo})
 	// The line divides the scores by a square root, so it is needed twice.
-	root := &recipe.Over{Output: factorVector, Gain: 1, Least: recipe.SphereFactorMin / 2}
+	root := &recipe.Over{Output: draft.FactorVector, Gain: 1, Least: recipe.SphereFactorMin / 2}
 	r.Decode = slices.Insert(r.Decode, len(m.Outputs)-1, recipe.Line(root), recipe.Line(root))
 }
 

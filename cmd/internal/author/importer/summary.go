@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -15,17 +16,17 @@ import (
 )
 
 // describe returns the plain description of a network's scores. Its weights have so many bits.
-func (s *search) describe(f *fitted, bits int) Scores {
+func (s *search) describe(f *fitted, bits int) draft.Scores {
 	scores := f.decoding()
-	scores.Kind, scores.WeightBits, scores.Degrees = s.kind(s.table.Client), bits, f.degrees
+	scores.Kind, scores.WeightBits, scores.Degrees = s.kind(s.Table.Client), bits, f.degrees
 	return scores
 }
 
 // decoding returns the part of [search.describe] that a client needs to recover the scores.
-func (f *fitted) decoding() Scores {
-	scores := Scores{Gain: f.gain}
+func (f *fitted) decoding() draft.Scores {
+	scores := draft.Scores{Gain: f.gain}
 	if f.over != nil {
-		scores.Divisor = &Divisor{Gain: f.over.gain, Least: f.over.least, Offset: f.over.offset}
+		scores.Divisor = &draft.Divisor{Gain: f.over.gain, Least: f.over.least, Offset: f.over.offset}
 	}
 	return scores
 }
@@ -33,7 +34,7 @@ func (f *fitted) decoding() Scores {
 // kind describes the model in a few words.
 func (s *search) kind(c *inputs.Client) string {
 	if s.network == nil {
-		return KindTrees
+		return draft.KindTrees
 	}
 	if len(c.Words) == c.Asked() && len(s.network.layers) == 1 {
 		return "counted words"
@@ -63,8 +64,8 @@ func (s *search) layers() string {
 }
 
 // describeSeal adds the facts about a network to the description of its seal.
-func (s *search) describeSeal(d *draft, f *fitted) {
-	r, c := d.report.Sealed, s.table.Client
+func (s *search) describeSeal(d *draft.Draft, f *fitted) {
+	r, c := d.Report.Sealed, s.Table.Client
 	r.Linear = len(f.layers) == 1
 	if largest := num.MaxAbs(s.atCorners.Values); largest > 0 && num.Finite(largest) {
 		scores, _ := f.answers(s.corners)
@@ -72,7 +73,7 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 		r.Corners = num.MaxAbs(scores.Values) / largest
 	}
 	if f.errors != nil {
-		o := d.manifest.Outputs
+		o := d.Manifest.Outputs
 		r.Error = r.Rounding + f.gain*float64(o[0].Bound)/1e6*float64(
 			slices.MaxFunc(o, func(a, b abi.Output) int { return a.ErrorPPM - b.ErrorPPM }).ErrorPPM)
 		r.Public = append(r.Public, "each column's rough mean and deviation, and each category's share",
@@ -99,7 +100,7 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
 		r.CopyAnswers = report.Roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].Offset))
 	}
-	if s.network == nil || s.judge.Ending.Bias != nil {
+	if s.network == nil || s.Judge.Ending.Bias != nil {
 		r.Public = append(r.Public, "the offsets of the scores")
 	}
 	r.Public = append(r.Public, "the size of the weights as powers of two")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -42,21 +43,23 @@ func (l treeLimits) exceeded(e *ensemble, c *inputs.Client) spec.Problem {
 
 // draftPublicTrees makes a public Brain of a normalised ensemble. It also returns a note that tells
 // the author whether the node or the client finds the leaves, and which parts become public.
-func draftPublicTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
-	if job.options.Edges == spec.EdgesData {
+func draftPublicTrees(
+	ctx context.Context, job *draft.Job, e *ensemble,
+) (*draft.Draft, string, error) {
+	if job.Options.Edges == spec.EdgesData {
 		e.narrow()
 	} else {
-		e.rank(job.table.Client)
+		e.rank(job.Table.Client)
 	}
 
 	s := &search{Job: *job}
-	return s.placeTrees(ctx, e, job.table)
+	return s.placeTrees(ctx, e, job.Table)
 }
 
 // placeTrees decides whether the node or the client finds the leaves.
 func (s *search) placeTrees(
 	ctx context.Context, e *ensemble, t *inputs.Table,
-) (d *draft, note string, err error) {
+) (d *draft.Draft, note string, err error) {
 	const (
 		onNode = "the node evaluates the trees (--edges %s)%s; the recipe shows %s, and the weights " +
 			"show the splits and the leaves. The trees are public either way, and --edges walk needs " +
@@ -67,7 +70,7 @@ func (s *search) placeTrees(
 	)
 
 	why := ""
-	switch edges := s.options.Edges; edges {
+	switch edges := s.Options.Edges; edges {
 	case spec.EdgesWalk:
 	case spec.EdgesModel, spec.EdgesData:
 		if p := largestTrees().exceeded(e, t.Client); p.What != "" {
@@ -87,7 +90,7 @@ func (s *search) placeTrees(
 		}
 		slots := t.Client.Slots
 		d, err = s.evaluateTrees(ctx, e, t)
-		if err == nil && !d.manifest.NeedsRerun() || err != nil && !errors.Is(err, spec.ErrModel) {
+		if err == nil && !d.Manifest.NeedsRerun() || err != nil && !errors.Is(err, spec.ErrModel) {
 			why = fmt.Sprintf(", because they have at most %d leaves and depth %d",
 				small.leaves, small.depth)
 			return d, fmt.Sprintf(onNode, spec.EdgesModel, why, "their thresholds"), err
@@ -103,5 +106,5 @@ const walkOr = "omit --edges, so that clients walk the trees, or "
 
 // fittedTrees returns the part of the node's layers that is the same for all trees.
 func fittedTrees(e *ensemble, layers ...fittedLayer) *fitted {
-	return &fitted{layers: layers, gain: slices.Max(e.gains), limit: scoreSize, exact: true}
+	return &fitted{layers: layers, gain: slices.Max(e.gains), limit: draft.ScoreSize, exact: true}
 }

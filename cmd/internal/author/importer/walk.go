@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -150,7 +151,9 @@ func smallerTrees(e *ensemble, ratio float64) string {
 }
 
 // walkTrees makes the Brain in which the client finds the leaves.
-func (s *search) walkTrees(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
+func (s *search) walkTrees(
+	ctx context.Context, e *ensemble, t *inputs.Table,
+) (*draft.Draft, error) {
 	w, err := newWalk(ctx, e, t.Client)
 	if err != nil {
 		return nil, err
@@ -169,10 +172,10 @@ func (s *search) walkTrees(ctx context.Context, e *ensemble, t *inputs.Table) (*
 	}
 	sets := s.sets(nil)
 	if len(sets) == 0 {
-		_, err := fhe.ParamsByName(s.options.Params)
+		_, err := fhe.ParamsByName(s.Options.Params)
 		return nil, err
 	}
-	s.options.Progress("compiling")
+	s.Options.Progress("compiling")
 	if len(e.offset) <= abi.OutputsMax {
 		return s.walkWithDots(ctx, e, w, t, sets[0])
 	}
@@ -182,25 +185,25 @@ func (s *search) walkTrees(ctx context.Context, e *ensemble, t *inputs.Table) (*
 // walkFiles makes the files of a Brain whose node multiplies each input by its part.
 func (s *search) walkFiles(
 	e *ensemble, w *walk, t *inputs.Table, parts []num.Matrix, node *writer, dots bool,
-) (*draft, *fitted) {
+) (*draft.Draft, *fitted) {
 	scores := num.Affine{Parts: parts, Offset: make([]float64, len(e.offset))}
 	f := fittedTrees(e, fittedLayer{kind: graph.StepScores, arguments: []num.Affine{scores}})
 	node.length = parts[0].Cols
 	d := s.files(t, f, node, dots)
 	for _, p := range parts[1:] {
-		in := d.manifest.Inputs[0]
+		in := d.Manifest.Inputs[0]
 		in.Name, in.Length = p.Atom, p.Cols
-		d.manifest.Inputs = append(d.manifest.Inputs, in)
-		d.recipe.Encode = append(d.recipe.Encode, &recipe.Vector{Name: in.Name, Length: in.Length})
+		d.Manifest.Inputs = append(d.Manifest.Inputs, in)
+		d.Recipe.Encode = append(d.Recipe.Encode, &recipe.Vector{Name: in.Name, Length: in.Length})
 	}
-	d.recipe.Encode = append(d.recipe.Encode, w.lines()...)
+	d.Recipe.Encode = append(d.Recipe.Encode, w.lines()...)
 	return d, f
 }
 
 // walkWithDots computes each score as a dot product, which needs no keys.
 func (s *search) walkWithDots(
 	ctx context.Context, e *ensemble, w *walk, t *inputs.Table, params *fhe.Params,
-) (*draft, error) {
+) (*draft.Draft, error) {
 	parts := w.place(abi.VectorLengthMax)
 	if len(parts) != 1 {
 		return nil, spec.Problem{
@@ -219,10 +222,10 @@ func (s *search) walkWithDots(
 			node.lines = append(node.lines, &recipe.Weighted{
 				Result: sum, Do: recipe.Dot, Weights: recipe.Weights{Tensor: "w", Offset: k * p.Cols},
 				Count: p.Cols, A: "x",
-			}, &recipe.Output{Output: scoreName(k, p.Rows), A: sum})
+			}, &recipe.Output{Output: draft.ScoreName(k, p.Rows), A: sum})
 		}
 		d, f := s.walkFiles(e, w, t, parts, node, true)
-		out, err := deployDots(ctx, d, params, frac)
+		out, err := draft.DeployDots(ctx, d, params, frac)
 		if err == nil {
 			return s.finish(ctx, f, out, offsetBits)
 		}
@@ -236,7 +239,7 @@ func (s *search) walkWithDots(
 const walkFractionMin = 14
 
 // walkFraction returns the fractional bits of the leaves' values that minimise the error of a
-// score. They share dotBits with the scale of the input. The rounding error grows with the number
+// score. They share DotBits with the scale of the input. The rounding error grows with the number
 // of trees, and the noise with the norm of the values, since slots that are 0 have noise too.
 func walkFraction(p num.Matrix, trees int) int {
 	const noise = 13 // four standard deviations of the noise of a fresh ciphertext
@@ -250,13 +253,13 @@ func walkFraction(p num.Matrix, trees int) int {
 		squares = max(squares, sum)
 	}
 	_, ratio := math.Frexp(float64(trees) / 4 / (noise * math.Sqrt(squares)))
-	return min(max((dotBits+ratio)/2, walkFractionMin), dotBits-walkFractionMin)
+	return min(max((draft.DotBits+ratio)/2, walkFractionMin), draft.DotBits-walkFractionMin)
 }
 
 // walkWithMatrices computes more scores than a task has outputs, as one vector.
 func (s *search) walkWithMatrices(
 	ctx context.Context, e *ensemble, w *walk, t *inputs.Table, sets []*fhe.Params,
-) (*draft, error) {
+) (*draft.Draft, error) {
 	capacity := 0
 	for _, params := range sets {
 		capacity = max(1, min(params.Slots(), abi.VectorLengthMax/len(e.offset)))
@@ -274,9 +277,9 @@ func (s *search) walkWithMatrices(
 			})
 			sum = node.plus(sum, product)
 		}
-		node.lines = append(node.lines, &recipe.Output{Output: scoreVector, A: sum})
+		node.lines = append(node.lines, &recipe.Output{Output: draft.ScoreVector, A: sum})
 		d, f := s.walkFiles(e, w, t, parts, node, false)
-		out, err := deploy(ctx, d, params)
+		out, err := draft.Deploy(ctx, d, params)
 		if err != nil {
 			return nil, err
 		}

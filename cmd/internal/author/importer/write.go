@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -40,8 +41,8 @@ func (w *writer) inputs(f *fitted) {
 	w.results = map[string]string{split.ClientVector: "x"}
 	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputs.VectorName})
 	if f.sphere != nil {
-		w.results[factorAtom] = factorVector
-		w.lines = append(w.lines, &recipe.Input{Result: factorVector, Vector: factorVector})
+		w.results[factorAtom] = draft.FactorVector
+		w.lines = append(w.lines, &recipe.Input{Result: draft.FactorVector, Vector: draft.FactorVector})
 	}
 }
 
@@ -68,7 +69,7 @@ func (w *writer) network(f *fitted, slots int) error {
 		if l.kind == graph.StepScores && f.errors != nil {
 			w.separately(l.arguments[0], false)
 			// In a block, an input cannot be an output.
-			w.results[factorAtom] = w.weighted(recipe.Scale, []float64{1}, factorVector)
+			w.results[factorAtom] = w.weighted(recipe.Scale, []float64{1}, draft.FactorVector)
 			break
 		}
 		args := make([]string, len(l.arguments))
@@ -95,7 +96,7 @@ func (w *writer) network(f *fitted, slots int) error {
 func (w *writer) activate(l fittedLayer, args []string) string {
 	switch {
 	case l.kind == graph.StepScores:
-		w.lines = append(w.lines, &recipe.Output{Output: scoreVector, A: args[0]})
+		w.lines = append(w.lines, &recipe.Output{Output: draft.ScoreVector, A: args[0]})
 		return args[0]
 	case l.kind == graph.StepProduct:
 		return w.times(args[0], args[1])
@@ -179,7 +180,7 @@ func (w *writer) dots(f *fitted) {
 		}, &recipe.Weighted{
 			Result: result, Do: recipe.Plus, Weights: recipe.Weights{Tensor: "b", Offset: r}, Count: 1,
 			A: product,
-		}, &recipe.Output{Output: scoreName(r, p.Rows), A: result})
+		}, &recipe.Output{Output: draft.ScoreName(r, p.Rows), A: result})
 	}
 	if f.over == nil {
 		return
@@ -188,12 +189,12 @@ func (w *writer) dots(f *fitted) {
 	w.put("s", f.over.weights, offsetBits, p.Cols)
 	w.lines = append(w.lines, &recipe.Weighted{
 		Result: "sum", Do: recipe.Dot, Weights: recipe.Weights{Tensor: "s"}, Count: p.Cols, A: "x",
-	}, &recipe.Output{Output: sumVector, A: "sum"})
+	}, &recipe.Output{Output: draft.SumVector, A: "sum"})
 }
 
 // dotFraction returns the fractional bits of the weights of a dot product. They get a little less
-// than half of [dotBits], because the input has noise.
+// than half of [draft.DotBits], because the input has noise.
 func dotFraction(weights []float64) int {
 	_, exponent := math.Frexp(num.MaxAbs(weights))
-	return max(0, (dotBits-4-exponent)/2)
+	return max(0, (draft.DotBits-4-exponent)/2)
 }

@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"cmp"
@@ -19,33 +19,33 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
-// draft is a Brain that has not been written yet.
-type draft struct {
-	manifest *abi.Manifest
-	about    *about.Section
-	recipe   *recipe.Recipe
-	model    []byte
-	report   *report.Report
-	// notes and warnings are added to those of the report.
-	notes, warnings []string
-	// factorMax is that of the compiled Plan, see [fhe.Compiled].
+// Draft is a Brain that has not been written yet.
+type Draft struct {
+	Manifest *abi.Manifest
+	About    *about.Section
+	Recipe   *recipe.Recipe
+	Model    []byte
+	Report   *report.Report
+	// Notes and Warnings are added to those of the report.
+	Notes, Warnings []string
+	// FactorMax is that of the compiled Plan, see [fhe.Compiled].
 	factorMax int
-	// job is the job that the draft was made for.
-	job *Job
-	// rounding and faces are nil unless the Brain is sealed.
+	// Job is the job that the draft was made for.
+	Job *Job
+	// rounding and Faces are nil unless the Brain is sealed.
 	rounding *blind.Scheme
-	faces    []*face.Face
-	// module has the same faces by their kinds.
-	module face.Module
-	// stated is the largest error that a Plan of exact trees states for an output, and noise is the
-	// deviation of its usual noise. Both are 0 for other Brains.
-	stated, noise float64
-	// forest is set for sealed trees. block means that the first Plan, and so the only one, is that
+	Faces    []*face.Face
+	// Module has the same faces by their kinds.
+	Module face.Module
+	// StatedError is the largest error that a Plan of exact trees states for an output, and Noise is
+	// the deviation of its usual noise. Both are 0 for other Brains.
+	StatedError, Noise float64
+	// Forest is set for sealed trees. Block means that the first Plan, and so the only one, is that
 	// for a block.
-	forest, block bool
+	Forest, Block bool
 }
 
-// The files of a Brain's directory that a [twin] reads by name.
+// The files of a Brain's directory that a [Twin] reads by name.
 const (
 	manifestFile = "manifest.json"
 	aboutFile    = "about.json"
@@ -53,19 +53,19 @@ const (
 )
 
 // files returns the contents of the Brain's directory.
-func (d *draft) files() (map[string][]byte, error) {
-	manifest, errManifest := show.JSON(d.manifest)
-	texts, errTexts := show.JSON(d.about)
-	summary, errReport := show.JSON(d.report)
+func (d *Draft) files() (map[string][]byte, error) {
+	manifest, errManifest := show.JSON(d.Manifest)
+	texts, errTexts := show.JSON(d.About)
+	summary, errReport := show.JSON(d.Report)
 	return map[string][]byte{
 		manifestFile: manifest, aboutFile: texts, "report.json": summary,
-		"recipe.txt": []byte(d.recipe.Text()), modelFile: d.model,
+		"recipe.txt": []byte(d.Recipe.Text()), modelFile: d.Model,
 	}, errors.Join(errManifest, errTexts, errReport)
 }
 
-// write writes the Brain's directory, and builds it.
-func (d *draft) write(ctx context.Context) (*report.Report, error) {
-	o := d.job.options
+// Write writes the Brain's directory, and builds it.
+func (d *Draft) Write(ctx context.Context) (*report.Report, error) {
+	o := d.Job.Options
 	o.Progress("building")
 	files, err := d.files()
 	if err = cmp.Or(ctx.Err(), err); err != nil {
@@ -86,11 +86,11 @@ func (d *draft) write(ctx context.Context) (*report.Report, error) {
 		}
 	}
 	built, err := toolchain.Build(ctx, toolchain.BuildOptions{
-		Dir: dir, Out: o.Out, Compiler: o.Compiler, Faces: d.faces, Garbled: &o.Garbled,
+		Dir: dir, Out: o.Out, Compiler: o.Compiler, Faces: d.Faces, Garbled: &o.Garbled,
 	})
 	if err != nil {
 		return nil, err
 	}
-	d.report.Module, d.report.ModulePath = built.Module, built.ModulePath
-	return d.report, nil
+	d.Report.Module, d.Report.ModulePath = built.Module, built.ModulePath
+	return d.Report, nil
 }

@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"cmp"
@@ -17,18 +17,18 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// twin answers requests as a client of the finished Brain does, but without encryption. It knows
+// Twin answers requests as a client of the finished Brain does, but without encryption. It knows
 // only the files of the Brain's directory.
-type twin struct {
-	manifest *abi.Manifest
-	texts    *about.Section
+type Twin struct {
+	Manifest *abi.Manifest
+	Texts    *about.Section
 	program  *fhe.Twin
 	// encoder and decoder each follow one section of the recipe, which saves parsing the others.
 	encoder, decoder brain.Brain
 	factorMax        int
 }
 
-func newTwin(d *draft) (*twin, error) {
+func NewTwin(d *Draft) (*Twin, error) {
 	files, err := d.files()
 	if err != nil {
 		return nil, err
@@ -43,31 +43,31 @@ func newTwin(d *draft) (*twin, error) {
 		text := r.Text()
 		return follow.New(func() string { return text })
 	}
-	w := &twin{
-		manifest: source.Manifest, factorMax: d.factorMax,
-		encoder: follower(recipe.Recipe{Encode: d.recipe.Encode}),
-		decoder: follower(recipe.Recipe{Decode: d.recipe.Decode}),
+	w := &Twin{
+		Manifest: source.Manifest, factorMax: d.factorMax,
+		encoder: follower(recipe.Recipe{Encode: d.Recipe.Encode}),
+		decoder: follower(recipe.Recipe{Decode: d.Recipe.Decode}),
 	}
-	if w.texts, err = about.ParseSource(files[aboutFile], w.manifest); err != nil {
+	if w.Texts, err = about.ParseSource(files[aboutFile], w.Manifest); err != nil {
 		return nil, err
 	}
-	program, err := nativerun.Infer(follower(*d.recipe), abi.Digest{}, w.manifest, nil)
+	program, err := nativerun.Infer(follower(*d.Recipe), abi.Digest{}, w.Manifest, nil)
 	if err == nil {
 		w.program, err = fhe.NewTwin(program, fhe.ReadModel(source.Model))
 	}
 	return w, err
 }
 
-// results returns the node's results for a request, or the reason why a client refuses it.
-func (w *twin) results(request []byte) (map[string][]float64, error) {
-	parsed, err := hostcall.ParseRequest(w.manifest, request)
+// Results returns the node's results for a request, or the reason why a client refuses it.
+func (w *Twin) Results(request []byte) (map[string][]float64, error) {
+	parsed, err := hostcall.ParseRequest(w.Manifest, request)
 	if err != nil {
 		return nil, err
 	}
-	if err := w.texts.CheckNumbers(w.manifest, parsed.Number); err != nil {
+	if err := w.Texts.CheckNumbers(w.Manifest, parsed.Number); err != nil {
 		return nil, err
 	}
-	run, err := hostcall.NewEncode(abi.Digest{}, w.manifest, nil, parsed)
+	run, err := hostcall.NewEncode(abi.Digest{}, w.Manifest, nil, parsed)
 	if err != nil {
 		return nil, err
 	}
@@ -78,12 +78,12 @@ func (w *twin) results(request []byte) (map[string][]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.program.EvalWithin(vectors, w.manifest.Outputs, w.factorMax)
+	return w.program.EvalWithin(vectors, w.Manifest.Outputs, w.factorMax)
 }
 
-// decode returns the answer that the client makes of the node's results.
-func (w *twin) decode(results map[string][]float64) (hostcall.Answer, error) {
-	run, err := hostcall.NewDecode(abi.Digest{}, w.manifest, nil, results)
+// Decode returns the answer that the client makes of the node's results.
+func (w *Twin) Decode(results map[string][]float64) (hostcall.Answer, error) {
+	run, err := hostcall.NewDecode(abi.Digest{}, w.Manifest, nil, results)
 	if err != nil {
 		return hostcall.Answer{}, err
 	}
@@ -93,18 +93,18 @@ func (w *twin) decode(results map[string][]float64) (hostcall.Answer, error) {
 	return run.Answer()
 }
 
-// disturbed returns variants of the results in which every element is off by 2^-bits of its bound.
+// Disturbed returns variants of the results in which every element is off by 2^-bits of its bound.
 // The signs are those that matter most: all scores move together, the scores of the given label
 // move against the others, or all move towards zero. The divisor of the scores moves either way.
-func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[string][]float64 {
-	classes := max(1, len(w.manifest.Answer.Labels))
+func (w *Twin) Disturbed(results map[string][]float64, bits, label int) []map[string][]float64 {
+	classes := max(1, len(w.Manifest.Answer.Labels))
 	// The signs are for the label's scores, the other scores and the divisor; 0 is towards zero.
 	signs := [][3]float64{{1, 1, 1}, {-1, -1, 1}, {1, -1, 1}, {-1, 1, 1}, {0, 0, 1}}
 	if classes == 1 {
 		signs = signs[:2]
 	}
-	divisor := func(o abi.Output) bool { return o.Name == sumVector || o.Name == factorVector }
-	if slices.ContainsFunc(w.manifest.Outputs, divisor) {
+	divisor := func(o abi.Output) bool { return o.Name == SumVector || o.Name == FactorVector }
+	if slices.ContainsFunc(w.Manifest.Outputs, divisor) {
 		for _, s := range signs {
 			signs = append(signs, [3]float64{s[0], s[1], -1})
 		}
@@ -112,7 +112,7 @@ func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[st
 	var out []map[string][]float64
 	for _, s := range signs {
 		variant, score := make(map[string][]float64), 0
-		for _, o := range w.manifest.Outputs {
+		for _, o := range w.Manifest.Outputs {
 			values := slices.Clone(results[o.Name])
 			for i := range values {
 				sign := s[2]

@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"context"
@@ -12,13 +12,13 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
 )
 
-// program returns the draft's Program, its model and the options of its manifest.
-func (d *draft) program() (*fhe.Program, fhe.Model, squeeze.Options, error) {
-	m, declared, blob := *d.manifest, *d.manifest.Model, fhe.ReadModel(d.model)
+// Program returns the draft's Program, its model and the options of its manifest.
+func (d *Draft) Program() (*fhe.Program, fhe.Model, squeeze.Options, error) {
+	m, declared, blob := *d.Manifest, *d.Manifest.Model, fhe.ReadModel(d.Model)
 	m.Model, declared.Digest = &declared, blob.Digest() // The build fills in the draft's own.
-	p, err := fit.Program(d.recipe, &m)
+	p, err := fit.Program(d.Recipe, &m)
 	options := squeeze.OptionsFor(&m, m.Combinations()[0])
-	if d.block {
+	if d.Block {
 		options.Version = squeeze.VersionBlock
 	}
 	options.ToleranceBits = 0 // The importer measures the precision instead of demanding it.
@@ -26,16 +26,16 @@ func (d *draft) program() (*fhe.Program, fhe.Model, squeeze.Options, error) {
 }
 
 // price compiles a draft for its manifest's parameter set.
-func price(ctx context.Context, d *draft) (deployment, error) {
+func price(ctx context.Context, d *Draft) (Deployment, error) {
 	d.collect()
-	return interruptible(ctx, func() (out deployment, err error) {
-		p, blob, options, err := d.program()
+	return Interruptible(ctx, func() (out Deployment, err error) {
+		p, blob, options, err := d.Program()
 		if err == nil {
-			out.compiled, err = squeeze.CompileWith(p, blob, encode.New(), options)
+			out.Compiled, err = squeeze.CompileWith(p, blob, encode.New(), options)
 		}
 		if err == nil {
-			out.draft, out.program = d, p
-			out.costs, err = costsOf(d.manifest, out.compiled)
+			out.Draft, out.program = d, p
+			out.Costs, err = costsOf(d.Manifest, out.Compiled)
 		}
 		return out, err
 	})
@@ -46,18 +46,18 @@ const largeModel = 4 << 20
 
 // collect frees the Plans of a large draft that are no longer used. Otherwise the next Plan would
 // be allocated beside them.
-func (d *draft) collect() {
-	if len(d.model) > largeModel {
+func (d *Draft) collect() {
+	if len(d.Model) > largeModel {
 		runtime.GC()
 	}
 }
 
-// factorMax bounds the factors of a product, which are scaled to lie in [-1, 1].
-const factorMax = 2
+// FactorMax bounds the factors of a product, which are scaled to lie in [-1, 1].
+const FactorMax = 2
 
 func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (spec.Costs, error) {
 	if len(compiled.Factors) > 0 {
-		compiled.FactorMax = factorMax
+		compiled.FactorMax = FactorMax
 	}
 	cost := compiled.Plan.Cost()
 	c := spec.Costs{

@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"cmp"
@@ -21,8 +21,8 @@ const (
 	rowUS, columnUS = 300, 20
 )
 
-// memberUS returns a member's time for some traffic.
-func memberUS(speed estimate.Speed, upload, download int64) int64 {
+// MemberUS returns a member's time for some traffic.
+func MemberUS(speed estimate.Speed, upload, download int64) int64 {
 	return speed.Microseconds(2*upload, storeNS*upload+blindNS*download)
 }
 
@@ -32,35 +32,35 @@ func clientUS(speed estimate.Speed, e report.Estimate, columns int) int64 {
 	return speed.Microseconds(2*e.UploadBytes, sendNS*e.UploadBytes+openNS*e.DownloadBytes+1000*rows)
 }
 
-// addPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
+// AddPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
 // of [sealing.CheckKinds].
-func (d *draft) addPlan(p *sealing.Plan, costs *spec.Costs) {
-	r, kind := d.report, sealing.KindOf(p.Face)
+func (d *Draft) AddPlan(p *sealing.Plan, costs *spec.Costs) {
+	r, kind := d.Report, sealing.KindOf(p.Face)
 	costs.MemoryBytes, costs.MemberBytes = p.Memory()
 	costs.Rows, costs.DownloadBytes = p.Scheme.Rows(), int64(p.Scheme.AnswerBytes())
 	costs.ProvenBits, costs.ProveUS = 0, 0
-	if d.faces == nil {
+	if d.Faces == nil {
 		d.rounding, r.Costs = p.Scheme, *costs
 	}
-	d.faces, r.Plans = append(d.faces, p.Face), append(r.Plans, kind)
+	d.Faces, r.Plans = append(d.Faces, p.Face), append(r.Plans, kind)
 	switch kind {
 	case sealing.Row:
-		d.module.Row = p.Face
+		d.Module.Row = p.Face
 	case sealing.Block:
-		d.module.Block, r.Block = p.Face, costs
+		d.Module.Block, r.Block = p.Face, costs
 	case sealing.Long:
-		d.module.Long, r.Long = p.Face, costs
+		d.Module.Long, r.Long = p.Face, costs
 	}
 }
 
-// summariseSeal adds the largest errors and the estimates to the report of an examined draft.
+// SummariseSeal adds the largest errors and the estimates to the report of an examined draft.
 // results has the node's results for each row, or nil for a refused one.
-func (d *draft) summariseSeal(results []map[string][]float64, speed estimate.Speed) error {
-	s := d.report.Sealed
+func (d *Draft) SummariseSeal(results []map[string][]float64, speed estimate.Speed) error {
+	s := d.Report.Sealed
 	s.Estimates = []report.Estimate{
-		d.estimate(1, speed), d.estimate(1000, speed), d.estimate(million, speed),
+		d.estimate(1, speed), d.estimate(1000, speed), d.estimate(Million, speed),
 	}
-	for _, n := range d.report.All.Numbers {
+	for _, n := range d.Report.All.Numbers {
 		s.LargestError = max(s.LargestError, n.Largest)
 	}
 
@@ -70,15 +70,15 @@ func (d *draft) summariseSeal(results []map[string][]float64, speed estimate.Spe
 
 // estimate returns the cost of a table. Like a client, it fills the largest blocks first, and gives
 // the rest a block of its own only if it has enough rows.
-func (d *draft) estimate(rows int, speed estimate.Speed) report.Estimate {
-	r, e := d.report, report.Estimate{Rows: rows}
+func (d *Draft) estimate(rows int, speed estimate.Speed) report.Estimate {
+	r, e := d.Report, report.Estimate{Rows: rows}
 	for i, kind := range slices.Backward(r.Plans) {
 		c, least := &r.Costs, 1
 		switch {
 		case kind == sealing.Long:
-			c, least = r.Long, d.module.LongRowsMin()
+			c, least = r.Long, d.Module.LongRowsMin()
 		case i > 0:
-			c, least = r.Block, d.module.RowsMin(r.Block.Rows)
+			c, least = r.Block, d.Module.RowsMin(r.Block.Rows)
 		}
 		size := max(1, c.Rows)
 		if rows < least || least > size {
@@ -95,12 +95,12 @@ func (d *draft) estimate(rows int, speed estimate.Speed) report.Estimate {
 	}
 
 	columns := 0
-	if shape := d.faces[0].Forest; shape != nil {
+	if shape := d.Faces[0].Forest; shape != nil {
 		columns = len(shape.Columns)
 	}
-	e.RunUS += memberUS(speed, e.UploadBytes, e.DownloadBytes)
+	e.RunUS += MemberUS(speed, e.UploadBytes, e.DownloadBytes)
 	e.EncryptUS += clientUS(speed, e, columns)
 	return e
 }
 
-const million = 1_000_000
+const Million = 1_000_000

@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"fmt"
@@ -20,12 +20,12 @@ import (
 // new guest, so older clients still recognise the module, bound its error and send it controls.
 const roundingShift = 3 << 51
 
-// roundScores makes the client round each score that is always an integer, if its error is below
+// RoundScores makes the client round each score that is always an integer, if its error is below
 // one half. The model's last steps and its label then start from the exact score. gains has the
 // factor from the outputs to each score, or is nil if the recipe's first line has it for all.
-func (job *Job) roundScores(d *draft, sums []integral.Sum, gains []float64) error {
+func (job *Job) RoundScores(d *Draft, sums []integral.Sum, gains []float64) error {
 	up, down := make([]float64, len(sums)), make([]float64, len(sums))
-	if first, ok := d.recipe.Decode[0].(*recipe.Scores); ok && gains == nil {
+	if first, ok := d.Recipe.Decode[0].(*recipe.Scores); ok && gains == nil {
 		gains = slices.Repeat([]float64{first.Gain}, len(sums))
 	}
 
@@ -36,7 +36,7 @@ func (job *Job) roundScores(d *draft, sums []integral.Sum, gains []float64) erro
 			continue
 		}
 
-		worst, err := d.worstError(math.Abs(gains[k]), sum.Magnitude(), job.table.Client.Slots)
+		worst, err := d.worstError(math.Abs(gains[k]), sum.Magnitude(), job.Table.Client.Slots)
 		if err != nil {
 			return err
 		}
@@ -49,8 +49,8 @@ func (job *Job) roundScores(d *draft, sums []integral.Sum, gains []float64) erro
 	}
 
 	if rounded > 0 {
-		at := len(d.recipe.Decode) - len(job.judge.AnswerLines())
-		d.recipe.Decode = slices.Insert[[]recipe.Line, recipe.Line](d.recipe.Decode, at,
+		at := len(d.Recipe.Decode) - len(job.Judge.AnswerLines())
+		d.Recipe.Decode = slices.Insert[[]recipe.Line, recipe.Line](d.Recipe.Decode, at,
 			&recipe.PlusNumbers{Numbers: up}, &recipe.PlusNumbers{Numbers: down})
 	}
 	job.reportRounding(d, rounded, len(sums), tooLarge)
@@ -59,14 +59,14 @@ func (job *Job) roundScores(d *draft, sums []integral.Sum, gains []float64) erro
 
 // reportRounding says how many scores are rounded, or why an author who may expect integers gets
 // none. tooLarge is the largest error of an integer score that is not rounded, or 0.
-func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) {
-	sealed := d.report.Sealed
+func (job *Job) reportRounding(d *Draft, rounded, scores int, tooLarge float64) {
+	sealed := d.Report.Sealed
 	if rounded > 0 {
 		subject := "the model's scores"
 		if rounded < scores {
 			subject = fmt.Sprintf("%d of the model's %d scores", rounded, scores)
 		}
-		d.notes = append(d.notes, subject+" can only be integers, so clients round away the error of "+
+		d.Notes = append(d.Notes, subject+" can only be integers, so clients round away the error of "+
 			"encryption")
 		if sealed != nil {
 			sealed.Public = append(sealed.Public, "that scores are integers")
@@ -79,10 +79,10 @@ func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) 
 		if sealed != nil && sealed.AnswerBits < abi.AnswerBitsMax {
 			fix = fmt.Sprintf("use --answer-bits %d, or %s", abi.AnswerBitsMax, fix)
 		}
-		d.warnings = append(d.warnings, fmt.Sprintf("the model's integers are not rounded, because "+
+		d.Warnings = append(d.Warnings, fmt.Sprintf("the model's integers are not rounded, because "+
 			"their error can reach %s, and rounding needs less than 0.5; %s", show.Brief(tooLarge), fix))
-	case rounded == 0 && job.judge.SuggestsIntegers():
-		d.notes = append(d.notes, "the answers are not rounded, because the model's leaves or weights "+
+	case rounded == 0 && job.Judge.SuggestsIntegers():
+		d.Notes = append(d.Notes, "the answers are not rounded, because the model's leaves or weights "+
 			"do not guarantee an integer for every request; a score that equals a cut-off can fall on "+
 			"either side of it")
 	}
@@ -90,23 +90,23 @@ func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) 
 
 // worstError bounds the error of a score, which is gain times an output and at most magnitude, for
 // all requests and Plans.
-func (d *draft) worstError(gain, magnitude float64, slots []inputs.Slot) (float64, error) {
-	bounds, err := stated.Largest(d.manifest, about.Analysis{}, d.faces...)
+func (d *Draft) worstError(gain, magnitude float64, slots []inputs.Slot) (float64, error) {
+	bounds, err := stated.Largest(d.Manifest, about.Analysis{}, d.Faces...)
 	if err != nil {
 		return 0, err
 	}
 
 	worst := 0.0
-	for _, o := range d.manifest.Outputs {
-		if o.Name != factorVector {
+	for _, o := range d.Manifest.Outputs {
+		if o.Name != FactorVector {
 			worst = max(worst, gain*(bounds[o.Name]+d.errorBeyondFaces(o)))
 		}
 	}
 
-	for _, line := range d.recipe.Encode {
+	for _, line := range d.Recipe.Encode {
 		if sphere, ok := line.(*recipe.Sphere); ok {
 			// The client divides the score by the projection's factor, which has an error too.
-			off := bounds[factorVector]
+			off := bounds[FactorVector]
 			return (worst + float64(magnitude*off)) / max(0, leastFactor(sphere, slots)-off), nil
 		}
 	}
@@ -115,8 +115,8 @@ func (d *draft) worstError(gain, magnitude float64, slots []inputs.Slot) (float6
 
 // errorBeyondFaces returns the error of an output that neither a face nor the manifest states: the
 // quantisation of the weights, and the proven bound or else the noise.
-func (d *draft) errorBeyondFaces(o abi.Output) float64 {
-	m, costs := d.manifest, d.report.Costs
+func (d *Draft) errorBeyondFaces(o abi.Output) float64 {
+	m, costs := d.Manifest, d.Report.Costs
 	if m.Params == abi.ParamsForest || m.StatesErrors() {
 		return 0
 	}
@@ -125,7 +125,7 @@ func (d *draft) errorBeyondFaces(o abi.Output) float64 {
 	if m.NeedsRerun() {
 		noise = math.Ldexp(sealing.Deviations, -costs.HonestBits)
 	}
-	return float64(float64(o.Bound) * (noise + math.Ldexp(1, -quantisedBits)))
+	return float64(float64(o.Bound) * (noise + math.Ldexp(1, -QuantisedBits)))
 }
 
 // leastFactor returns the smallest factor by which a unit sphere projects a vector of zeros and
@@ -148,5 +148,5 @@ func leastFactor(sphere *recipe.Sphere, slots []inputs.Slot) float64 {
 	return 1 / math.Sqrt(squares)
 }
 
-// quantisedBits is the precision of a score with quantised leaves, relative to its bound.
-const quantisedBits = 18
+// QuantisedBits is the precision of a score with quantised leaves, relative to its bound.
+const QuantisedBits = 18

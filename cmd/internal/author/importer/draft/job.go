@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"cmp"
@@ -13,13 +13,13 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// A Job holds the facts that every method needs to make a [draft] of a model.
+// A Job holds the facts that every method needs to make a [Draft] of a model.
 type Job struct {
-	options spec.Options
-	table   *inputs.Table
-	judge   *judge.Judge
-	// known has the indices of the rows that are not held out. Only these may influence the Brain.
-	known []int
+	Options spec.Options
+	Table   *inputs.Table
+	Judge   *judge.Judge
+	// Known has the indices of the rows that are not held out. Only these may influence the Brain.
+	Known []int
 }
 
 // NewJob returns the job for a model that has been evaluated on a table. It refuses a model whose
@@ -29,40 +29,40 @@ func NewJob(v *split.View, t *inputs.Table, o spec.Options) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Job{options: o, table: t, judge: j, known: inputs.HoldOut(len(t.Rows)).Known}, nil
+	return &Job{Options: o, Table: t, Judge: j, Known: inputs.HoldOut(len(t.Rows)).Known}, nil
 }
 
 // NewDraft returns a draft with an empty recipe, and a manifest without outputs. The tensors are
 // those of the model's file, and length is the least length of the client's vector.
-func (job *Job) NewDraft(tensors []abi.Tensor, length int) *draft {
+func (job *Job) NewDraft(tensors []abi.Tensor, length int) *Draft {
 	// The job is copied, because it may be part of a method's state, which can be large.
-	return &draft{job: new(*job), manifest: job.manifest(tensors, length), recipe: new(recipe.Recipe)}
+	return &Draft{Job: new(*job), Manifest: job.manifest(tensors, length), Recipe: new(recipe.Recipe)}
 }
 
 // manifest returns the Brain's manifest without its outputs.
 func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
-	t := job.table
+	t := job.Table
 	m := &abi.Manifest{
-		Manifest: abi.ManifestVersion, Name: job.options.Name, Task: abi.TaskClassify,
-		Version: cmp.Or(job.options.Version, "1.0.0"), Request: t.Client.Request(),
+		Manifest: abi.ManifestVersion, Name: job.Options.Name, Task: abi.TaskClassify,
+		Version: cmp.Or(job.Options.Version, "1.0.0"), Request: t.Client.Request(),
 		Inputs: []abi.Input{{
 			Name: inputs.VectorName, Packing: abi.PackSlots, Length: max(length, len(t.Client.Slots)),
 			Bound: 1,
 		}},
 		Model:       &abi.Model{File: modelFile, Tensors: tensors},
-		Answer:      abi.Answer{Labels: job.judge.Labels, Numbers: job.judge.Numbers},
-		IntendedUse: cmp.Or(job.options.IntendedUse, t.Client.Summary(job.options.Name)),
+		Answer:      abi.Answer{Labels: job.Judge.Labels, Numbers: job.Judge.Numbers},
+		IntendedUse: cmp.Or(job.Options.IntendedUse, t.Client.Summary(job.Options.Name)),
 	}
-	if job.options.Sealed {
-		m.Model.Sealed = &abi.Sealed{AnswerBits: job.options.AnswerBits}
+	if job.Options.Sealed {
+		m.Model.Sealed = &abi.Sealed{AnswerBits: job.Options.AnswerBits}
 	}
-	if job.judge.Labels == nil {
+	if job.Judge.Labels == nil {
 		m.Task = abi.TaskRegress
-	} else if job.judge.Named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
+	} else if job.Judge.Named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
 		return strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
 	}) {
 		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
-		if job.judge.Ending.Shares() {
+		if job.Judge.Ending.Shares() {
 			m.Answer.Numbers = append(m.Answer.Numbers, judge.Confidence)
 		}
 	}

@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"context"
@@ -12,54 +12,54 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
-// deployment is a draft with its Plan.
-type deployment struct {
-	draft    *draft
+// Deployment is a draft with its Plan.
+type Deployment struct {
+	Draft    *Draft
 	program  *fhe.Program
-	compiled *fhe.Compiled
-	costs    spec.Costs
+	Compiled *fhe.Compiled
+	Costs    spec.Costs
 }
 
 const (
 	// toleranceBits is the precision that a manifest promises if it can be proven.
 	toleranceBits = 6
-	// honestBitsMin is the precision below which the noise of encryption would change answers.
-	honestBitsMin = 10
+	// HonestBitsMin is the precision below which the noise of encryption would change answers.
+	HonestBitsMin = 10
 )
 
-// errNoise is returned for a parameter set in which even an honest node is too imprecise.
-var errNoise = errors.New("the noise of encryption would change the answers")
+// ErrNoise is returned for a parameter set in which even an honest node is too imprecise.
+var ErrNoise = errors.New("the noise of encryption would change the answers")
 
-// deploy compiles a draft for a parameter set, and completes its manifest.
-func deploy(ctx context.Context, d *draft, params *fhe.Params) (deployment, error) {
-	m := d.manifest
+// Deploy compiles a draft for a parameter set, and completes its manifest.
+func Deploy(ctx context.Context, d *Draft, params *fhe.Params) (Deployment, error) {
+	m := d.Manifest
 	m.Params = params.Name()
 	if err := d.dropLargeRow(ctx); err != nil {
-		return deployment{}, err
+		return Deployment{}, err
 	}
 	budget, err := keyBudget(ctx, d)
 	if err != nil {
-		return deployment{}, err
+		return Deployment{}, err
 	}
 	m.RotationKeysMax = budget
 	out, err := price(ctx, d)
 	// Composed rotations round more often, which can cost proven bits. A Plan's constants can take a
 	// gigabyte, so only one Plan is kept at a time.
-	if bits := out.costs.ProvenBits; err == nil && budget != 0 && bits < toleranceBits &&
+	if bits := out.Costs.ProvenBits; err == nil && budget != 0 && bits < toleranceBits &&
 		bits >= -budgetBitsMax && !m.IsSealed() {
 		m.RotationKeysMax = 0
-		if out, err = price(ctx, d); err == nil && out.costs.ProvenBits <= max(0, bits) {
+		if out, err = price(ctx, d); err == nil && out.Costs.ProvenBits <= max(0, bits) {
 			m.RotationKeysMax = budget
 			out, err = price(ctx, d)
 		}
 	}
 	if err != nil {
-		return deployment{}, err
+		return Deployment{}, err
 	}
-	if out.costs.HonestBits < honestBitsMin {
-		return deployment{}, errNoise
+	if out.Costs.HonestBits < HonestBitsMin {
+		return Deployment{}, ErrNoise
 	}
-	m.ToleranceBits = min(toleranceBits, out.costs.ProvenBits)
+	m.ToleranceBits = min(toleranceBits, out.Costs.ProvenBits)
 	if m.ToleranceBits < 1 {
 		m.ToleranceBits, m.CheckedBy = 0, abi.CheckRerun
 	}
@@ -74,9 +74,9 @@ const proofRatio = 1.3
 
 // keyBudget returns the fewest rotation keys whose proof is within [proofRatio] of that without a
 // budget, or 0 if no key can be saved.
-func keyBudget(ctx context.Context, d *draft) (int, error) {
+func keyBudget(ctx context.Context, d *Draft) (int, error) {
 	// The packed matrices of large sealed trees need most of their keys, and take seconds to compile.
-	if d.block || d.manifest.IsSealed() && len(d.model) > largeModel {
+	if d.Block || d.Manifest.IsSealed() && len(d.Model) > largeModel {
 		return 0, nil
 	}
 	free, err := preview(ctx, d, 0)
@@ -111,9 +111,9 @@ type effort struct {
 }
 
 // preview returns the effort of the draft's Plan for a budget of rotation keys.
-func preview(ctx context.Context, d *draft, keys int) (effort, error) {
-	return interruptible(ctx, func() (effort, error) {
-		p, blob, options, err := d.program()
+func preview(ctx context.Context, d *Draft, keys int) (effort, error) {
+	return Interruptible(ctx, func() (effort, error) {
+		p, blob, options, err := d.Program()
 		if err != nil {
 			return effort{}, err
 		}
@@ -123,7 +123,7 @@ func preview(ctx context.Context, d *draft, keys int) (effort, error) {
 			return effort{}, err
 		}
 		e := effort{keys: len(plan.Galois), work: squeeze.Work(plan)}
-		if d.manifest.IsSealed() {
+		if d.Manifest.IsSealed() {
 			return e, nil
 		}
 		if system, err := identity.Build(plan, identity.Options{}); err == nil {
@@ -141,33 +141,33 @@ func (e effort) slowdown(base effort) float64 {
 	return float64(e.proveUS) / float64(base.proveUS)
 }
 
-// deployDots finds the largest scale of the client's numbers that leaves room for the scores.
-func deployDots(ctx context.Context, d *draft, params *fhe.Params, frac int) (deployment, error) {
+// DeployDots finds the largest scale of the client's numbers that leaves room for the scores.
+func DeployDots(ctx context.Context, d *Draft, params *fhe.Params, frac int) (Deployment, error) {
 	// dotScaleMin is the smallest useful scale of the input, in bits.
 	const dotScaleMin = 14
-	m := d.manifest
+	m := d.Manifest
 	m.Params, m.ToleranceBits = params.Name(), toleranceBits
-	for scale := dotBits - frac; scale >= dotScaleMin; scale-- {
+	for scale := DotBits - frac; scale >= dotScaleMin; scale-- {
 		for i := range m.Inputs {
 			m.Inputs[i].ScaleBits = scale
 		}
 		out, err := price(ctx, d)
 		if ctx.Err() != nil {
-			return deployment{}, ctx.Err()
+			return Deployment{}, ctx.Err()
 		}
-		if err == nil && out.costs.ProvenBits >= toleranceBits {
+		if err == nil && out.Costs.ProvenBits >= toleranceBits {
 			return out, nil
 		}
 		if err == nil {
 			break
 		}
 	}
-	return deployment{}, fmt.Errorf("%w: the scores do not fit at any scale", spec.ErrModel)
+	return Deployment{}, fmt.Errorf("%w: the scores do not fit at any scale", spec.ErrModel)
 }
 
-// interruptible returns the result of f, or the context's error as soon as there is one. In that
+// Interruptible returns the result of f, or the context's error as soon as there is one. In that
 // case f runs on until it ends, so the caller must abandon everything that f uses.
-func interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
+func Interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
 	type result struct {
 		value T
 		err   error
@@ -194,19 +194,19 @@ const rerunNote = "no precision can be proven, so the Brain is of the class reru
 
 // Finish completes the costs of a deployment, begins its report, and seals it if the options say
 // so.
-func (job *Job) Finish(ctx context.Context, out deployment, scores Scores) (*draft, error) {
-	d, o := out.draft, job.options
-	d.factorMax = out.compiled.FactorMax
-	if d.manifest.NeedsRerun() && !o.Sealed {
-		d.notes = append(d.notes, rerunNote)
+func (job *Job) Finish(ctx context.Context, out Deployment, scores Scores) (*Draft, error) {
+	d, o := out.Draft, job.Options
+	d.factorMax = out.Compiled.FactorMax
+	if d.Manifest.NeedsRerun() && !o.Sealed {
+		d.Notes = append(d.Notes, rerunNote)
 	}
 
 	if o.Price != nil {
-		if err := o.Price(out.compiled, &out.costs); err != nil {
+		if err := o.Price(out.Compiled, &out.Costs); err != nil {
 			return nil, err
 		}
 	}
-	d.report = job.NewReport(scores, out.costs)
+	d.Report = job.NewReport(scores, out.Costs)
 
 	if o.Sealed {
 		if err := job.seal(out, scores); err != nil {
@@ -215,17 +215,17 @@ func (job *Job) Finish(ctx context.Context, out deployment, scores Scores) (*dra
 	}
 
 	// The Plan for one row is freed before that for a block is compiled.
-	out.compiled = nil
+	out.Compiled = nil
 	d.collect()
-	if o.Sealed && !d.block {
+	if o.Sealed && !d.Block {
 		return d, job.addBlock(ctx, d)
 	}
 	return d, nil
 }
 
-// dotBits is the number of fractional bits that the weights and the input of a dot product share:
+// DotBits is the number of fractional bits that the weights and the input of a dot product share:
 // those of the smallest modulus, less those of the scores.
-const dotBits = 40
+const DotBits = 40
 
-// noiseDeviations is how many times its usual size the error of encryption can be.
-const noiseDeviations = 6
+// NoiseDeviations is how many times its usual size the error of encryption can be.
+const NoiseDeviations = 6

@@ -1,4 +1,4 @@
-package importer
+package draft
 
 import (
 	"fmt"
@@ -28,7 +28,7 @@ type Scores struct {
 // KindTrees is the [Scores.Kind] of decision trees.
 const KindTrees = "trees"
 
-// A Divisor is the square root of the output [sumVector].
+// A Divisor is the square root of the output [SumVector].
 type Divisor struct {
 	// The client multiplies the output by Gain, and takes a result below Least for 0.
 	Gain, Least float64
@@ -40,46 +40,46 @@ type Divisor struct {
 func (job *Job) DecodeLines(scores Scores, outputs []abi.Output) []recipe.Line {
 	var lines []recipe.Line
 	for _, o := range outputs {
-		if o.Name != sumVector {
+		if o.Name != SumVector {
 			lines = append(lines, &recipe.Scores{Output: o.Name, Gain: scores.Gain})
 		}
 	}
 
 	if by := scores.Divisor; by != nil {
-		lines = append(lines, &recipe.Over{Output: sumVector, Gain: by.Gain, Least: by.Least},
+		lines = append(lines, &recipe.Over{Output: SumVector, Gain: by.Gain, Least: by.Least},
 			&recipe.PlusNumbers{Numbers: by.Offset})
 	}
-	return append(lines, job.judge.AnswerLines()...)
+	return append(lines, job.Judge.AnswerLines()...)
 }
 
 // NewReport returns the part of the report that describes the Brain. Package examine adds the part
 // about its answers.
 func (job *Job) NewReport(scores Scores, costs spec.Costs) *report.Report {
-	t := job.table
+	t := job.Table
 	return &report.Report{
-		Name: job.options.Name, Columns: t.Client.Asked(), Regression: job.judge.Labels == nil,
+		Name: job.Options.Name, Columns: t.Client.Asked(), Regression: job.Judge.Labels == nil,
 		Kind: scores.Kind, Degrees: scores.Degrees, Bits: scores.WeightBits, Costs: costs,
 		Clamped: t.Client.Outside == spec.OutsideClamp, Coverage: t.Coverage,
 		Ignored: t.Ignored, Unread: t.Unread[:min(len(t.Unread), 5)], Notes: t.Notes(),
 	}
 }
 
-// scoreVector names the output that has all scores.
-const scoreVector = "score"
+// ScoreVector names the output that has all scores.
+const ScoreVector = "score"
 
-// factorVector names the input and the output that have the factor of a projected vector.
-const factorVector = "t"
+// FactorVector names the input and the output that have the factor of a projected vector.
+const FactorVector = "t"
 
-// scoreName names one of several outputs.
-func scoreName(i, of int) string {
+// ScoreName names one of several outputs.
+func ScoreName(i, of int) string {
 	if of == 1 {
-		return scoreVector
+		return ScoreVector
 	}
-	return fmt.Sprintf("%s%d", scoreVector, i)
+	return fmt.Sprintf("%s%d", ScoreVector, i)
 }
 
-// sumVector names the output by whose square root the scores are divided.
-const sumVector = "sum"
+// SumVector names the output by whose square root the scores are divided.
+const SumVector = "sum"
 
-// scoreSize bounds the scores on the node. Large scores lose less to noise.
-const scoreSize = 8
+// ScoreSize bounds the scores on the node. Large scores lose less to noise.
+const ScoreSize = 8
