@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/examine"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -66,7 +67,7 @@ func (d *Draft) Ask(request string) (hostcall.Answer, error) {
 func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) error {
 
 	change(d.draft.Recipe)
-	return examineDraft(ctx, d.draft)
+	return examine.Run(ctx, d.draft)
 }
 
 // IntendedUse returns the text that a refusal quotes.

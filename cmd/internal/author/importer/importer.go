@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/examine"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
@@ -87,7 +88,7 @@ func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft.Draft,
 	}
 	converted.describe(d)
 
-	err = examineDraft(ctx, d)
+	err = examine.Run(ctx, d)
 	if missed, ok := errors.AsType[*judge.LimitError](err); ok {
 		return nil, converted.imprecise(missed)
 	}
@@ -140,7 +141,7 @@ func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft.Draft,
 	d.Notes = slices.Concat(d.Notes, notes, model.Notes)
 	d.Warnings = append(d.Warnings, model.Warnings...)
 
-	err = examineDraft(ctx, d)
+	err = examine.Run(ctx, d)
 	return d, withOffer(ctx, v, t, o, err)
 }
 

@@ -1,4 +1,4 @@
-package importer
+package examine
 
 import (
 	"context"
@@ -31,9 +31,9 @@ type examination struct {
 	simulated bool
 }
 
-// examineDraft completes the draft's report from the answers of its recipe. It refuses a Brain that
+// Run completes the draft's report from the answers of its recipe. It refuses a Brain that
 // misses the limits.
-func examineDraft(ctx context.Context, d *draft.Draft) error {
+func Run(ctx context.Context, d *draft.Draft) error {
 	j, r, t, o := d.Job.Judge, d.Report, d.Job.Table, d.Job.Options
 	reportInputs(d)
 
@@ -168,28 +168,6 @@ func (e *examination) settles(lines []recipe.Line, results map[string][]float64)
 	return enclosure.DecodeStrict(lines, results, bounds).Label != ""
 }
 
-// refusedUsual is the share of refused rows above which the report warns.
-const refusedUsual = 0.05
-
-// verdict refuses a Brain that misses a limit by more than chance explains, and warns of a smaller
-// miss.
-func verdict(r *report.Report) error {
-	switch {
-	case r.Same.Missed():
-		return r.Same.Refusal(judge.NumberMargin)
-	case r.All.Missed():
-		return r.All.Refusal(judge.NumberMargin)
-	case r.Same.Excess() > 1:
-		r.Warnings = append(r.Warnings, r.Same.Refusal(1).What+
-			"; chance can explain that on so few rows, and more rows would tell")
-	}
-	if float64(r.Refused) > refusedUsual*float64(r.HeldOut) {
-		r.Warnings = append(r.Warnings, "clients will refuse many ordinary requests; more rows give "+
-			"the Brain wider ranges")
-	}
-	return nil
-}
-
 // reportInputs adds the published names to the report, and the comparison with the production
 // system. The columns that this comparison has read do not count as ignored.
 func reportInputs(d *draft.Draft) {
@@ -202,28 +180,4 @@ func reportInputs(d *draft.Draft) {
 	names, warnings := d.Job.Table.Client.PublishedNames(d.Recipe.Encode)
 	r.Names = names
 	d.Warnings = append(d.Warnings, warnings...)
-}
-
-const (
-	boundsConfidence = 0.999
-)
-
-func (e *examination) bounds(r *report.Report) report.Bounds {
-	b := report.Bounds{
-		Confidence: boundsConfidence, Refused: num.UpperShare(r.Refused, r.HeldOut, boundsConfidence),
-		Beyond: num.UpperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
-	}
-	if e.Labels != nil {
-		b.Differ = num.UpperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
-	}
-	largest := e.Original.Largest()
-	for c, n := range r.Same.Numbers {
-		size := largest[c]
-		if e.Labels != nil {
-			size = slices.Max(largest)
-		}
-		b.Errors[n.Name] = num.RoundUp(n.Largest + draft.NoiseDeviations*e.noise[c] +
-			judge.Float32Error*size)
-	}
-	return b
 }
