@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -23,7 +24,7 @@ import (
 type additiveImport struct {
 	// Job is the job for a method of trees, and Ensemble has the model's terms as trees.
 	Job      *draft.Job
-	Ensemble *ensemble
+	Ensemble *ensemble.Ensemble
 
 	*inputs.AdditiveTable
 	model   *additive.Model
@@ -59,7 +60,7 @@ func convertAdditive(m *additive.Model, o spec.Options) (*additiveImport, error)
 	}
 
 	a.Ensemble = a.ensemble()
-	if len(a.Ensemble.reaches) == 0 {
+	if len(a.Ensemble.Reaches) == 0 {
 		return nil, spec.Problem{
 			What: "the model gives every row the same result",
 			Try:  "check its values",

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -22,7 +23,7 @@ type translation struct {
 	*additiveImport
 	inputs.Algebra
 
-	ensemble *ensemble
+	ensemble *ensemble.Ensemble
 	// tested has the column that the trees test for each field of the forest, and formulas the
 	// formulas that have been translated.
 	tested   map[int]int
@@ -32,10 +33,10 @@ type translation struct {
 }
 
 // ensemble returns the trees of the forest, and adds the columns that clients compute for them.
-func (a *additiveImport) ensemble() *ensemble {
+func (a *additiveImport) ensemble() *ensemble.Ensemble {
 	f := a.forest
-	e := newEnsemble(f.Intercepts)
-	e.additive = f
+	e := ensemble.New(f.Intercepts)
+	e.Additive = f
 	tr := &translation{
 		additiveImport: a, Algebra: inputs.NewAlgebra(), ensemble: e,
 		tested: make(map[int]int), formulas: make(map[*additive.Formula]*inputs.Formula),
@@ -50,10 +51,10 @@ func (a *additiveImport) ensemble() *ensemble {
 
 		// A constant is a tree only if it has a reason code.
 		if term.Root.IsLeaf() && !a.givesCodes() {
-			e.offset[term.Score] += term.Root.Value
+			e.Offset[term.Score] += term.Root.Value
 			continue
 		}
-		e.trees = append(e.trees, tr.add(nil, term, term.Root, 0))
+		e.Trees = append(e.Trees, tr.add(nil, term, term.Root, 0))
 	}
 
 	tr.completeClient()
@@ -73,18 +74,20 @@ func (tr *translation) trainingRows() (samples []additive.Sample) {
 }
 
 // add appends a node of a term to a tree. It bisects the children of a branch.
-func (tr *translation) add(to tree, term additive.Term, n *additive.Node, depth int) tree {
+func (tr *translation) add(
+	to ensemble.Tree, term additive.Term, n *additive.Node, depth int,
+) ensemble.Tree {
 	e := tr.ensemble
 	if n.IsLeaf() {
-		leaf := treeNode{values: make([]float64, len(e.offset)), cover: tr.covers[n]}
-		leaf.values[term.Score] = n.Value
+		leaf := ensemble.Node{Values: make([]float64, len(e.Offset)), Cover: tr.covers[n]}
+		leaf.Values[term.Score] = n.Value
 		if codes := tr.forest.Reasons; tr.givesCodes() {
-			leaf.effects = make([]float64, len(codes))
-			leaf.effects[slices.Index(codes, n.Reason)] = tr.forest.Adverse(n.Value - term.Baseline)
+			leaf.Effects = make([]float64, len(codes))
+			leaf.Effects[slices.Index(codes, n.Reason)] = tr.forest.Adverse(n.Value - term.Baseline)
 		}
 
-		e.leaves++
-		e.depth = max(e.depth, depth)
+		e.Leaves++
+		e.Depth = max(e.Depth, depth)
 		return append(to, leaf)
 	}
 
@@ -94,11 +97,11 @@ func (tr *translation) add(to tree, term additive.Term, n *additive.Node, depth 
 	if inverted {
 		no, yes = yes, no
 	}
-	e.reaches[q.feature] = true
+	e.Reaches[q.Feature] = true
 
 	at := len(to)
-	to = tr.add(append(to, treeNode{question: q}), term, no, depth+1)
-	to[at].yes = len(to)
+	to = tr.add(append(to, ensemble.Node{Question: q}), term, no, depth+1)
+	to[at].Yes = len(to)
 	return tr.add(to, term, yes, depth+1)
 }
 
@@ -112,23 +115,23 @@ func someChildren(n *additive.Node, first, end int) *additive.Node {
 
 // question returns the question whether a field is above a cut or, with inverted, whether it is
 // not.
-func (tr *translation) question(field int, cut float64) (q question, inverted bool) {
-	q.column = tr.columnFor(field)
+func (tr *translation) question(field int, cut float64) (q ensemble.Question, inverted bool) {
+	q.Column = tr.columnFor(field)
 	f := &tr.forest.Fields[field]
 
 	switch {
 	case f.Categories != nil:
-		values := tr.Table.Client.Columns[q.column].Values
+		values := tr.Table.Client.Columns[q.Column].Values
 		inverted = f.Category(values[0]) > cut
 		for k, name := range values {
-			if yes := f.Category(name) > cut != inverted; yes != (len(q.thresholds)%2 == 1) {
-				q.thresholds = append(q.thresholds, float32(k-1))
+			if yes := f.Category(name) > cut != inverted; yes != (len(q.Thresholds)%2 == 1) {
+				q.Thresholds = append(q.Thresholds, float32(k-1))
 			}
 		}
 	case cut == additive.Missing:
-		q.missing, inverted = true, true
+		q.Missing, inverted = true, true
 	default:
-		q.exact, q.thresholds = []float64{cut}, []float32{num.Narrow(cut)}
+		q.Exact, q.Thresholds = []float64{cut}, []float32{num.Narrow(cut)}
 	}
 	return q, inverted
 }
@@ -226,7 +229,7 @@ func (a *additiveImport) givesCodes() bool {
 }
 
 // addReasonCodes describes the effects that the ensemble's leaves have for the model's own codes.
-func (a *additiveImport) addReasonCodes(e *ensemble, target string) error {
+func (a *additiveImport) addReasonCodes(e *ensemble.Ensemble, target string) error {
 	const others = "group the columns with --reason instead, or pass --no-reason-codes"
 
 	codes := a.model.Reasons
@@ -246,9 +249,9 @@ func (a *additiveImport) addReasonCodes(e *ensemble, target string) error {
 		}
 	}
 
-	e.reasons = &report.Reasons{Weights: report.WeightsOfBaselines, Reasons: about.Reasons{
+	e.Reasons = &report.Reasons{Weights: report.WeightsOfBaselines, Reasons: about.Reasons{
 		Target: target, Low: a.model.LowIsAdverse, Scale: "number", Groups: codes, Ordered: true,
 	}}
-	e.chooseReasonGain()
+	e.ChooseReasonGain()
 	return nil
 }

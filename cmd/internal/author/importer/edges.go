@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -12,7 +13,9 @@ import (
 
 // roundThresholds returns the trees with round thresholds in place of their own, and with as few as
 // keep the answers within the limits. More thresholds need larger keys.
-func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error) {
+func (s *search) roundThresholds(
+	e *ensemble.Ensemble, t *inputs.Table,
+) (*ensemble.Ensemble, error) {
 	known := s.Known
 	var (
 		ladders []*ladder
@@ -21,13 +24,14 @@ func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error
 	asked := thresholdsOf(e, t.Client)
 	for at := range t.Client.Columns {
 		if asked[at] != nil {
-			ladders = append(ladders, newLadder(t, known, at, asked[at], e.reaches[feature{column: at}]))
+			ladders = append(ladders,
+				newLadder(t, known, at, asked[at], e.Reaches[ensemble.Feature{Column: at}]))
 		}
 	}
 	for i, slots := range []int{256, 512, 1024} {
-		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.leaves))
+		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.Leaves))
 		rounded := withLadders(e, ladders)
-		same := s.Judge.Compare(rounded.scores(t, known), known)
+		same := s.Judge.Compare(rounded.Scores(t, known), known)
 		if same.Enough() {
 			return rounded, nil
 		}
@@ -39,24 +43,24 @@ func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error
 }
 
 // withLadders returns a copy of the trees in which each threshold is replaced by one of its ladder.
-func withLadders(e *ensemble, ladders []*ladder) *ensemble {
+func withLadders(e *ensemble.Ensemble, ladders []*ladder) *ensemble.Ensemble {
 	out := *e
-	out.trees = make([]tree, len(e.trees))
-	for i, t := range e.trees {
-		out.trees[i] = slices.Clone(t)
+	out.Trees = make([]ensemble.Tree, len(e.Trees))
+	for i, t := range e.Trees {
+		out.Trees[i] = slices.Clone(t)
 	}
-	for q := range out.branches {
-		at := slices.IndexFunc(ladders, func(k *ladder) bool { return k.column == q.column })
+	for q := range out.Branches {
+		at := slices.IndexFunc(ladders, func(k *ladder) bool { return k.column == q.Column })
 		if at < 0 {
 			continue
 		}
 		values, edges := ladders[at].values, ladders[at].edges[ladders[at].level]
-		q.thresholds = slices.Clone(q.thresholds)
-		for i, edge := range q.thresholds {
+		q.Thresholds = slices.Clone(q.Thresholds)
+		for i, edge := range q.Thresholds {
 			nearest, _ := substitute(values, edges, edge)
-			q.thresholds[i] = edges[nearest]
+			q.Thresholds[i] = edges[nearest]
 		}
-		slices.Sort(q.thresholds)
+		slices.Sort(q.Thresholds)
 	}
 	return &out
 }

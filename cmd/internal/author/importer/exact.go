@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -39,11 +40,13 @@ type sealer struct{ *draft.Job }
 // the ensemble and the job's client, so a failure leaves them as they were. In particular,
 // sealExact replaces the ensemble's offsets and gains only on success: they are written into the
 // recipe's decode section, where they would scale a grid's scores wrongly.
-func sealExact(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, string, error) {
+func sealExact(
+	ctx context.Context, job *draft.Job, e *ensemble.Ensemble,
+) (*draft.Draft, string, error) {
 	s := &sealer{job}
 	d, err := s.sealExactly(ctx, e, job.Table)
 	if limit, ok := errors.AsType[inexactError](err); ok {
-		return nil, "", s.refusal(limit, e.additive != nil)
+		return nil, "", s.refusal(limit, e.Additive != nil)
 	}
 	if err != nil {
 		return nil, "", err
@@ -54,7 +57,7 @@ func sealExact(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, 
 		return d, fmt.Sprintf(movedNote, show.Count(sealed.Moved, "threshold")), nil
 	case !sealed.Exact:
 		return d, inexactNote, nil
-	case e.additive != nil:
+	case e.Additive != nil:
 		return d, additiveNote, nil
 	}
 	return d, exactNote, nil
@@ -78,19 +81,19 @@ type inexactError struct{ spec.Problem }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
 func (s *sealer) sealExactly(
-	ctx context.Context, e *ensemble, t *inputs.Table,
+	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table,
 ) (*draft.Draft, error) {
 	switch {
-	case e.countsWords(t.Client):
+	case e.CountsWords(t.Client):
 		return nil, inexactError{spec.Problem{
 			What: "the trees split on counted words",
 			Try:  "use a linear model",
 		}}
-	case e.depth > forest.HeightMax:
-		return nil, tooHigh(e.depth)
-	case len(e.offset) > forest.ScoresMax:
+	case e.Depth > forest.HeightMax:
+		return nil, tooHigh(e.Depth)
+	case len(e.Offset) > forest.ScoresMax:
 		return nil, inexactError{spec.Problem{
-			What: fmt.Sprintf("the model has %d scores, more than %d", len(e.offset), forest.ScoresMax),
+			What: fmt.Sprintf("the model has %d scores, more than %d", len(e.Offset), forest.ScoresMax),
 			Try:  "merge rare classes, or train several models",
 		}}
 	}
@@ -113,9 +116,9 @@ func (s *sealer) sealExactly(
 	}
 	useBins(base.columns, s.Options.BinWidths)
 	f := base.keyed(e, listing{s.Options.PublicCuts, s.Options.RoundCuts}, s.Judge.Labels == nil)
-	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 ||
+	f.Shape.Approximate = f.moved > 0 || len(e.Doubtful) > 0 ||
 		t.Client.Outside == spec.OutsideClamp ||
-		e.roundingWarnings(t) != nil || t.Client.InexactFormulas() != nil
+		e.RoundingWarnings(t) != nil || t.Client.InexactFormulas() != nil
 	if s.Options.Garbled {
 		if err := s.checkGarbledSize(e, base, f); err != nil {
 			return nil, err
@@ -126,7 +129,7 @@ func (s *sealer) sealExactly(
 		err = s.advise(ctx, d, e, base, f)
 	}
 	if err == nil {
-		e.offset, e.gains = f.offsets, f.gains
+		e.Offset, e.Gains = f.offsets, f.gains
 	}
 	return d, err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
@@ -39,7 +40,7 @@ func (f *exactForest) publication() string {
 // advise adds the options that would make tables cheaper to the report of a forest, and the
 // cheapest remedy if it has no long block. base is the forest from which f was made.
 func (s *sealer) advise(
-	ctx context.Context, d *draft.Draft, e *ensemble, base, f *exactForest,
+	ctx context.Context, d *draft.Draft, e *ensemble.Ensemble, base, f *exactForest,
 ) error {
 	if f.additive { // Its author cannot train other trees, and rounding would move the bands.
 		if d.Report.Long == nil {

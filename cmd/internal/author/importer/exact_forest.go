@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -17,7 +18,7 @@ type exactForest struct {
 
 	columns []*keyColumn
 	// answers has the answer to each of the ensemble's questions.
-	answers map[*question]columnAnswer
+	answers map[*ensemble.Question]columnAnswer
 	// published and moved count the thresholds that lists reveal, and that they lack.
 	published, moved int
 	// A score of the model is its offset plus its gain times the forest's score. If mirrored is set,
@@ -40,8 +41,8 @@ func (f *exactForest) listed(l listing) (columns []*keyColumn) {
 
 // keyed returns a new forest with the columns of [exactForest.listed], the ensemble's trees over
 // their keys, and a measured shape.
-func (f *exactForest) keyed(e *ensemble, l listing, separate bool) *exactForest {
-	g := &exactForest{columns: f.listed(l), answers: f.answers, reasons: e.reasons}
+func (f *exactForest) keyed(e *ensemble.Ensemble, l listing, separate bool) *exactForest {
+	g := &exactForest{columns: f.listed(l), answers: f.answers, reasons: e.Reasons}
 	for _, k := range g.columns {
 		c := forest.Column{Bits: k.lattice.Bits, Lanes: forest.LanesMax}
 		if n := len(k.col.Values); n > 1 {
@@ -54,10 +55,10 @@ func (f *exactForest) keyed(e *ensemble, l listing, separate bool) *exactForest 
 		}
 	}
 	g.convert(e, separate)
-	if e.additive != nil {
+	if e.Additive != nil {
 		g.additive = true
-		g.Parameters = max(1, e.additive.Parameters/len(e.offset)) // Each score is an equation.
-		g.Approximation = e.additive.Error / math.Abs(slices.MinFunc(g.gains, byMagnitude))
+		g.Parameters = max(1, e.Additive.Parameters/len(e.Offset)) // Each score is an equation.
+		g.Approximation = e.Additive.Error / math.Abs(slices.MinFunc(g.gains, byMagnitude))
 	}
 	g.Measure()
 	if n := g.reasons.Count(); n > 0 { // An answer reveals a step of each group.
@@ -89,14 +90,14 @@ func byMagnitude(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)
 //
 // The ensemble must be normalised, and is not modified. It must be the one that
 // [exactForest.chooseKeys] was given, since the answers are indexed by the addresses of questions.
-func (f *exactForest) convert(e *ensemble, separate bool) {
-	n := len(e.offset)
+func (f *exactForest) convert(e *ensemble.Ensemble, separate bool) {
+	n := len(e.Offset)
 	low, high := make([]float64, n), make([]float64, n)
-	f.mirrored = n == 2 && e.gains[0] == e.gains[1]
-	for _, t := range e.trees {
+	f.mirrored = n == 2 && e.Gains[0] == e.Gains[1]
+	for _, t := range e.Trees {
 		for k := range n {
 			least, greatest := math.Inf(1), math.Inf(-1)
-			for values := range t.leaves {
+			for values := range t.Leaves {
 				least, greatest = min(least, values[k]), max(greatest, values[k])
 				f.mirrored = f.mirrored && math.Abs(values[0]+values[1]) < 0x1p-26
 			}
@@ -107,13 +108,13 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 	// would be a sum of leaves.
 	middles, spans := make([]float64, n), make([]float64, n)
 	for k := range n {
-		half, middle := (high[k]-low[k])/2*e.gains[k], e.offset[k]+float64((low[k]+high[k])/2*e.gains[k])
+		half, middle := (high[k]-low[k])/2*e.Gains[k], e.Offset[k]+float64((low[k]+high[k])/2*e.Gains[k])
 		offset := sealing.PublicOffset(middle, half)
 		f.offsets = append(f.offsets, offset)
-		middles[k], spans[k] = (e.offset[k]-offset)/e.gains[k], half+math.Abs(middle-offset)
+		middles[k], spans[k] = (e.Offset[k]-offset)/e.Gains[k], half+math.Abs(middle-offset)
 	}
 	if f.mirrored { // The scores share the last tree too, so their offsets must keep their sum.
-		f.offsets[0], spans[0] = float64(float32(e.offset[0]+e.offset[1]))-f.offsets[1], spans[1]
+		f.offsets[0], spans[0] = float64(float32(e.Offset[0]+e.Offset[1]))-f.offsets[1], spans[1]
 	}
 	for _, span := range spans {
 		if !separate {
@@ -127,17 +128,17 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 			out[n+g] = int64(math.Round(math.Ldexp(v/f.reasons.Gain, forest.Frac)))
 		}
 		for k, v := range values {
-			out[k] = int64(math.Round(math.Ldexp(v*e.gains[k]/f.gains[k], forest.Frac)))
+			out[k] = int64(math.Round(math.Ldexp(v*e.Gains[k]/f.gains[k], forest.Frac)))
 		}
 		return &forest.Tree{Values: out[num.Bit(f.mirrored):]}
 	}
-	var subtree func(t tree, at int) *forest.Tree
-	subtree = func(t tree, at int) *forest.Tree {
-		if t[at].values != nil {
-			return leaf(t[at].values, t[at].effects)
+	var subtree func(t ensemble.Tree, at int) *forest.Tree
+	subtree = func(t ensemble.Tree, at int) *forest.Tree {
+		if t[at].Values != nil {
+			return leaf(t[at].Values, t[at].Effects)
 		}
-		a := f.answers[&t[at].question]
-		test, no, yes := f.columns[a.column].test(a.stepFunction), at+1, t[at].yes
+		a := f.answers[&t[at].Question]
+		test, no, yes := f.columns[a.column].test(a.stepFunction), at+1, t[at].Yes
 		if test.inverted {
 			no, yes = yes, no
 		}
@@ -146,7 +147,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 		}
 		return &forest.Tree{Column: a.column, Set: test.set, No: subtree(t, no), Yes: subtree(t, yes)}
 	}
-	for _, t := range e.trees {
+	for _, t := range e.Trees {
 		f.Trees = append(f.Trees, subtree(t, 0))
 	}
 	f.Trees = append(f.Trees, leaf(middles, nil))

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -15,7 +16,7 @@ import (
 
 // checkGarbledSize refuses a forest whose garbled answers would be too large. It tries each remedy
 // before it recommends it. base is the forest from which f was made.
-func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {
+func (s *sealer) checkGarbledSize(e *ensemble.Ensemble, base, f *exactForest) error {
 	check := func(trees sealing.Forest) error {
 		trees.AnswerBits = s.Options.AnswerBits
 		_, err := trees.Garble(nil)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -58,9 +59,9 @@ func (s stepFunction) onIntegers() stepFunction {
 }
 
 // stepFunctionOf returns the answer as a function of the 64-bit value of the question's feature.
-func stepFunctionOf(q *question) stepFunction {
-	s := stepFunction{cuts: slices.Clone(q.exact), missing: q.missing}
-	for _, t := range q.thresholds[len(q.exact):] {
+func stepFunctionOf(q *ensemble.Question) stepFunction {
+	s := stepFunction{cuts: slices.Clone(q.Exact), missing: q.Missing}
+	for _, t := range q.Thresholds[len(q.Exact):] {
 		s.cuts = append(s.cuts, num.Widen(t))
 	}
 	return s
@@ -83,7 +84,7 @@ type keyTest struct {
 // chooseKeys gives each tested column a lattice that has its thresholds, and translates the
 // questions into functions of the columns.
 func (f *exactForest) chooseKeys(
-	ctx context.Context, e *ensemble, t *inputs.Table, known []int,
+	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table, known []int,
 ) error {
 	c, rows := t.Client, make([][]inputs.Cell, len(known))
 	for i, at := range known {
@@ -92,12 +93,12 @@ func (f *exactForest) chooseKeys(
 	features, bySource := make(map[int]*pullback), make(map[int]*keyColumn)
 	// sets has the features that are tested for membership, as the codes of categories are.
 	cuts, sets := make(map[int][]float64), make(map[int]bool)
-	for q := range e.branches {
-		cuts[q.column] = append(cuts[q.column], stepFunctionOf(q).cuts...)
-		sets[q.column] = sets[q.column] || len(q.thresholds) > 1
+	for q := range e.Branches {
+		cuts[q.Column] = append(cuts[q.Column], stepFunctionOf(q).cuts...)
+		sets[q.Column] = sets[q.Column] || len(q.Thresholds) > 1
 	}
 	for at := range c.Columns {
-		if _, tested := e.reaches[feature{column: at}]; !tested {
+		if _, tested := e.Reaches[ensemble.Feature{Column: at}]; !tested {
 			continue
 		}
 		g, err := c.FunctionOf(at)
@@ -113,14 +114,14 @@ func (f *exactForest) chooseKeys(
 		}
 		features[at] = newPullback(g, bySource[g.Source], cuts[at])
 	}
-	f.answers = make(map[*question]columnAnswer)
-	for q := range e.branches {
+	f.answers = make(map[*ensemble.Question]columnAnswer)
+	for q := range e.Branches {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		p := features[q.column]
+		p := features[q.Column]
 		answer := p.of(stepFunctionOf(q))
-		if sets[q.column] && p.key.col.Formula.Integral() {
+		if sets[q.Column] && p.key.col.Formula.Integral() {
 			answer = answer.onIntegers()
 		}
 		f.answers[q] = columnAnswer{answer, slices.Index(f.columns, p.key)}

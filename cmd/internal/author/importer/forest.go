@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -29,7 +30,7 @@ const (
 
 // evaluateTrees makes the Brain in which the node finds the leaves.
 func (s *search) evaluateTrees(
-	ctx context.Context, e *ensemble, t *inputs.Table,
+	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table,
 ) (*draft.Draft, error) {
 	if s.Options.Edges == spec.EdgesData {
 		var err error
@@ -38,10 +39,10 @@ func (s *search) evaluateTrees(
 		}
 	}
 	in := newComparisons(e, t.Client)
-	if len(in.slots) > countsMax/e.leaves {
+	if len(in.slots) > countsMax/e.Leaves {
 		return nil, spec.Problem{
 			What: fmt.Sprintf("the trees need %d comparisons, and with %d leaves a node has room for %d",
-				len(in.slots), e.leaves, countsMax/e.leaves),
+				len(in.slots), e.Leaves, countsMax/e.Leaves),
 			Try: walkOr + "train half as many trees",
 		}
 	}
@@ -61,11 +62,11 @@ type comparisons struct {
 }
 
 // thresholdsOf returns the sorted thresholds of each column of numbers, as often as they occur.
-func thresholdsOf(e *ensemble, c *inputs.Client) map[int][]float32 {
+func thresholdsOf(e *ensemble.Ensemble, c *inputs.Client) map[int][]float32 {
 	out := make(map[int][]float32)
-	for q := range e.branches {
-		if c.Columns[q.column].Values == nil && len(q.thresholds) > 0 {
-			out[q.column] = append(out[q.column], q.thresholds...)
+	for q := range e.Branches {
+		if c.Columns[q.Column].Values == nil && len(q.Thresholds) > 0 {
+			out[q.Column] = append(out[q.Column], q.Thresholds...)
 		}
 	}
 	for list := range maps.Values(out) {
@@ -76,15 +77,15 @@ func thresholdsOf(e *ensemble, c *inputs.Client) map[int][]float32 {
 
 // newComparisons returns a slot for each threshold, and those of the client's slots for categories
 // and missing values that the trees need.
-func newComparisons(e *ensemble, c *inputs.Client) *comparisons {
+func newComparisons(e *ensemble.Ensemble, c *inputs.Client) *comparisons {
 	in := &comparisons{columns: c.Columns, index: make(map[inputs.Slot]int)}
 	add := func(key, s inputs.Slot) { in.index[key], in.slots = len(in.slots), append(in.slots, s) }
 	thresholds, missing := thresholdsOf(e, c), make(map[int]bool)
-	for q := range e.branches {
-		missing[q.column] = missing[q.column] || q.missing
+	for q := range e.Branches {
+		missing[q.Column] = missing[q.Column] || q.Missing
 	}
 	for _, s := range c.Slots {
-		reaches, tested := e.reaches[feature{column: s.Column}]
+		reaches, tested := e.Reaches[ensemble.Feature{Column: s.Column}]
 		switch {
 		case s.Kind == inputs.SlotNumber:
 			for _, edge := range slices.Compact(thresholds[s.Column]) {
@@ -101,54 +102,54 @@ func newComparisons(e *ensemble, c *inputs.Client) *comparisons {
 // addAnswer adds by times a question's answer, which is 1 for yes, to a row of the matrix. The
 // answer is linear in the slots, because it is no when all are 0: for a missing number, one below
 // all thresholds, or the first category.
-func (in *comparisons) addAnswer(row []float64, q *question, by float64) {
-	if values := in.columns[q.column].Values; values != nil {
+func (in *comparisons) addAnswer(row []float64, q *ensemble.Question, by float64) {
+	if values := in.columns[q.Column].Values; values != nil {
 		for k, v := range values {
-			if q.answer(float64(k)) {
-				row[in.index[inputs.Slot{Kind: inputs.SlotValue, Column: q.column, Value: v}]] += by
+			if q.Answer(float64(k)) {
+				row[in.index[inputs.Slot{Kind: inputs.SlotValue, Column: q.Column, Value: v}]] += by
 			}
 		}
 		return
 	}
-	if q.missing {
-		row[in.index[inputs.Slot{Kind: inputs.SlotEmpty, Column: q.column}]] += by
+	if q.Missing {
+		row[in.index[inputs.Slot{Kind: inputs.SlotEmpty, Column: q.Column}]] += by
 	}
-	for _, edge := range q.thresholds {
-		row[in.index[inputs.Slot{Kind: inputs.SlotStep, Column: q.column, Edge: edge}]] += by
+	for _, edge := range q.Thresholds {
+		row[in.index[inputs.Slot{Kind: inputs.SlotStep, Column: q.Column, Edge: edge}]] += by
 		by = -by
 	}
 }
 
 // layers returns the layer that finds the leaves and the one that adds up their values.
-func (in *comparisons) layers(e *ensemble) []fittedLayer {
-	step, scores := 2*inside/float64(e.depth), len(e.offset)
-	count := num.Matrix{Atom: split.ClientVector, Rows: e.leaves, Cols: len(in.slots)}
-	values := num.Matrix{Atom: leavesAtom, Rows: scores, Cols: e.leaves}
-	values.Weights = make([]float64, scores*e.leaves)
+func (in *comparisons) layers(e *ensemble.Ensemble) []fittedLayer {
+	step, scores := 2*inside/float64(e.Depth), len(e.Offset)
+	count := num.Matrix{Atom: split.ClientVector, Rows: e.Leaves, Cols: len(in.slots)}
+	values := num.Matrix{Atom: leavesAtom, Rows: scores, Cols: e.Leaves}
+	values.Weights = make([]float64, scores*e.Leaves)
 	var offset []float64
 	// A leaf's count is inside if all answers lead to it, and one step less for each that does not.
-	var descend func(t tree, at int, row []float64, constant float64)
-	descend = func(t tree, at int, row []float64, constant float64) {
+	var descend func(t ensemble.Tree, at int, row []float64, constant float64)
+	descend = func(t ensemble.Tree, at int, row []float64, constant float64) {
 		n := &t[at]
-		if n.values != nil {
-			for k, v := range n.values {
-				values.Weights[k*e.leaves+len(offset)] = v
+		if n.Values != nil {
+			for k, v := range n.Values {
+				values.Weights[k*e.Leaves+len(offset)] = v
 			}
 			count.Weights, offset = append(count.Weights, row...), append(offset, constant)
 			return
 		}
 		yes := slices.Clone(row)
-		in.addAnswer(row, &n.question, -step)
+		in.addAnswer(row, &n.Question, -step)
 		descend(t, at+1, row, constant)
-		in.addAnswer(yes, &n.question, step)
-		descend(t, n.yes, yes, constant-step)
+		in.addAnswer(yes, &n.Question, step)
+		descend(t, n.Yes, yes, constant-step)
 	}
-	for _, t := range e.trees {
+	for _, t := range e.Trees {
 		descend(t, 0, make([]float64, count.Cols), inside)
 	}
 	return []fittedLayer{
 		{
-			kind: graph.StepCurve, out: leavesAtom, series: leafIndicator(e.depth),
+			kind: graph.StepCurve, out: leavesAtom, series: leafIndicator(e.Depth),
 			arguments: []num.Affine{{Parts: []num.Matrix{count}, Offset: offset}},
 		},
 		{

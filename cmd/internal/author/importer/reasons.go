@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -17,25 +18,25 @@ import (
 )
 
 // findReasons gives each leaf of a normalised ensemble an effect for each group of columns.
-func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *inputs.Table) error {
+func (s *sealer) findReasons(ctx context.Context, e *ensemble.Ensemble, t *inputs.Table) error {
 	s.Options.Progress("fitting the reasons")
 	r := new(report.Reasons)
 	f := new(attribution.Forest)
 	if err := groupColumns(r, f, e, t.Client, s.Options.Reasons); err != nil {
 		return err
 	}
-	weights, err := s.adverseScore(r, e.scores(t, s.Known))
+	weights, err := s.adverseScore(r, e.Scores(t, s.Known))
 	if err != nil {
 		return err
 	}
-	for _, from := range e.trees {
+	for _, from := range e.Trees {
 		to := make(attribution.Tree, len(from))
 		for i, n := range from {
-			to[i] = attribution.Node{Column: f.Columns[n.column], Yes: n.yes, Cover: n.cover}
-			for k, v := range n.values {
-				to[i].Value += float64(weights[k] * e.gains[k] * v)
+			to[i] = attribution.Node{Column: f.Columns[n.Column], Yes: n.Yes, Cover: n.Cover}
+			for k, v := range n.Values {
+				to[i].Value += float64(weights[k] * e.Gains[k] * v)
 			}
-			if answer, column := stepFunctionOf(&n.question), n.column; n.values == nil {
+			if answer, column := stepFunctionOf(&n.Question), n.Column; n.Values == nil {
 				to[i].Test = func(row []float64) bool { return answer.at(row[column]) }
 			}
 		}
@@ -60,14 +61,14 @@ func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *inputs.Table) 
 	r.FitError = num.RoundUp(f.FitError)
 	r.Agreement = f.Agreement(heldOut, r.FitError)
 	r.Speedup = f.Speedup(rows)
-	e.reasons = r
+	e.Reasons = r
 
 	for k, fitted := range f.Trees {
 		for i, n := range fitted {
-			e.trees[k][i].effects = n.Effects
+			e.Trees[k][i].Effects = n.Effects
 		}
 	}
-	e.chooseReasonGain()
+	e.ChooseReasonGain()
 	return nil
 }
 
@@ -97,7 +98,8 @@ func weighTrees(r *report.Reasons, f *attribution.Forest, training, known [][]fl
 // groupColumns assigns the tested columns to their groups. A column that no reason names is its own
 // group.
 func groupColumns(
-	r *report.Reasons, f *attribution.Forest, e *ensemble, c *inputs.Client, reasons []spec.Reason,
+	r *report.Reasons, f *attribution.Forest, e *ensemble.Ensemble, c *inputs.Client,
+	reasons []spec.Reason,
 ) error {
 	names, err := c.ReasonNames(reasons)
 	if err != nil {
@@ -105,7 +107,7 @@ func groupColumns(
 	}
 	f.Columns, f.GroupOf = num.Sequence(len(c.Columns)), slices.Repeat([]int{-1}, len(c.Columns))
 	for i, col := range c.Columns {
-		if _, tested := e.reaches[feature{column: i}]; !tested {
+		if _, tested := e.Reaches[ensemble.Feature{Column: i}]; !tested {
 			continue
 		}
 		read := []string{col.Name}
@@ -128,11 +130,11 @@ func groupColumns(
 		f.Columns[i] = c.ColumnNamed(read[0])
 		f.GroupOf[f.Columns[i]] = slices.Index(r.Groups, names[read[0]])
 	}
-	if f.Groups = len(r.Groups); f.Groups+len(e.offset) > forest.ScoresMax {
+	if f.Groups = len(r.Groups); f.Groups+len(e.Offset) > forest.ScoresMax {
 		return spec.Problem{
 			What: fmt.Sprintf("there are %d reasons, counting each column without one (%s)", f.Groups,
 				show.List(r.Groups)),
-			Try: fmt.Sprintf("put the columns into at most %d groups", forest.ScoresMax-len(e.offset)),
+			Try: fmt.Sprintf("put the columns into at most %d groups", forest.ScoresMax-len(e.Offset)),
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
@@ -45,7 +46,7 @@ func lowerGraph(
 		return draftLevelled(ctx, job, v)
 	}
 	o.Progress("reading the trees")
-	e, err := readEnsemble(ctx, v, t.Client)
+	e, err := ensemble.Read(ctx, v, t.Client)
 	if err != nil {
 		return nil, err
 	}
@@ -53,9 +54,9 @@ func lowerGraph(
 }
 
 // lowerTrees chooses the method for trees that have not been normalised, and returns its draft.
-func lowerTrees(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, error) {
-	sums := e.sums()
-	if err := e.normalise(job.Judge.Labels == nil); err != nil {
+func lowerTrees(ctx context.Context, job *draft.Job, e *ensemble.Ensemble) (*draft.Draft, error) {
+	sums := e.Sums()
+	if err := e.Normalise(job.Judge.Labels == nil); err != nil {
 		return nil, err
 	}
 
@@ -68,11 +69,11 @@ func lowerTrees(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft,
 		return nil, err
 	}
 
-	if err := job.RoundScores(d, sums, e.gains); err != nil {
+	if err := job.RoundScores(d, sums, e.Gains); err != nil {
 		return nil, err
 	}
 	d.Notes = append(d.Notes, note)
-	e.complete(d)
+	e.Complete(d)
 	return d, nil
 }
 
@@ -89,7 +90,9 @@ func lowerTrees(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft,
 // forests. Otherwise it is tried only after an [inexactError], and the draft then gets a
 // warning, so that an author never receives a grid unawares. If the grid refuses the model too,
 // the error describes the limit of the exact method, which is the default.
-func sealTrees(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, string, error) {
+func sealTrees(
+	ctx context.Context, job *draft.Job, e *ensemble.Ensemble,
+) (*draft.Draft, string, error) {
 	if job.Options.WantsGrid() {
 		return draftOnGrid(ctx, job, e)
 	}

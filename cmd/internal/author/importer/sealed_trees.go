@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
@@ -36,7 +37,7 @@ const (
 
 // sealedForest holds trees and the axes of the columns that they test.
 type sealedForest struct {
-	*ensemble
+	*ensemble.Ensemble
 	*grids
 	// functions and axisOf have the function and the index of the axis of each tested column.
 	functions map[int]*inputs.Function
@@ -56,7 +57,9 @@ const gridNote = "approximate: each threshold has moved to the grid, so a number
 
 // draftOnGrid makes a sealed Brain of a normalised ensemble whose thresholds move to a public grid,
 // and returns a note that tells the author so. Even a failure changes the ensemble and the client.
-func draftOnGrid(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft, string, error) {
+func draftOnGrid(
+	ctx context.Context, job *draft.Job, e *ensemble.Ensemble,
+) (*draft.Draft, string, error) {
 	s := &search{Job: *job}
 	d, err := s.sealOnGrid(ctx, e, job.Table)
 	return d, gridNote, err
@@ -65,13 +68,13 @@ func draftOnGrid(ctx context.Context, job *draft.Job, e *ensemble) (*draft.Draft
 // sealOnGrid makes the Brain in which the node finds the leaves on the coarsest grids that keep the
 // answers.
 func (s *search) sealOnGrid(
-	ctx context.Context, e *ensemble, t *inputs.Table,
+	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table,
 ) (*draft.Draft, error) {
-	e.narrow()
+	e.Narrow()
 	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.Client); p.What != "" {
-		if e.leaves > sealedLeavesMax && len(e.trees) <= sealedLeavesMax/8 {
+		if e.Leaves > sealedLeavesMax && len(e.Trees) <= sealedLeavesMax/8 {
 			p.Try = fmt.Sprintf("train the %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
-				"in LightGBM) and max_depth=%d", len(e.trees), sealedLeavesMax/len(e.trees),
+				"in LightGBM) and max_depth=%d", len(e.Trees), sealedLeavesMax/len(e.Trees),
 				sealedColumnsAdvised)
 		}
 		return nil, spec.Problem{
@@ -89,12 +92,12 @@ func (s *search) sealOnGrid(
 			Try:  fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsAdvised) + spec.OrPublic,
 		}
 	}
-	room := min(spec.GridMax, sealedCountsMax/num.Period(e.leaves))
-	total := min(room, sealedCountsMax/2/num.Period(e.leaves))
-	if e.depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
-		total = min(room, num.Period(4*e.leaves))
+	room := min(spec.GridMax, sealedCountsMax/num.Period(e.Leaves))
+	total := min(room, sealedCountsMax/2/num.Period(e.Leaves))
+	if e.Depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
+		total = min(room, num.Period(4*e.Leaves))
 	}
-	if s.Options.Grid != 0 && (e.depth > 1 || s.Options.Grid < total) {
+	if s.Options.Grid != 0 && (e.Depth > 1 || s.Options.Grid < total) {
 		total = s.Options.Grid
 	}
 	for ; ; total = min(2*total, spec.GridMax) {
@@ -116,10 +119,10 @@ func (s *search) sealOnGrid(
 		enough, fixed := same.Enough(), s.Options.Grid != 0
 		if enough && (fixed || total >= room || 1-same.Share <= differMax) {
 			t.Client.Send(slots)
-			s.blockOnly = e.depth > 1 && len(slots) > room
+			s.blockOnly = e.Depth > 1 && len(slots) > room
 			return s.draftBoxes(ctx, t, forest, boxes)
 		}
-		if fixed || total == spec.GridMax || e.depth == 1 && total >= room {
+		if fixed || total == spec.GridMax || e.Depth == 1 && total >= room {
 			refusal := same.Refusal(judge.NumberMargin)
 			if fixed && total < spec.GridMax {
 				refusal.Try = append(refusal.Try, "use a larger --grid")
@@ -132,20 +135,20 @@ func (s *search) sealOnGrid(
 // columnsOnPath returns the most columns that the path to a leaf tests.
 func (f *sealedForest) columnsOnPath() int {
 	tests := make([]int, len(f.axes))
-	var below func(t tree, at int) int
-	below = func(t tree, at int) int {
+	var below func(t ensemble.Tree, at int) int
+	below = func(t ensemble.Tree, at int) int {
 		n := &t[at]
-		if n.values != nil {
+		if n.Values != nil {
 			return 0
 		}
-		i := f.axisOf[n.column]
+		i := f.axisOf[n.Column]
 		tests[i]++
-		depth := max(below(t, at+1), below(t, n.yes))
+		depth := max(below(t, at+1), below(t, n.Yes))
 		tests[i]--
 		return depth + num.Bit(tests[i] == 0)
 	}
 	depth := 0
-	for _, t := range f.trees {
+	for _, t := range f.Trees {
 		depth = max(depth, below(t, 0))
 	}
 	return depth
@@ -158,23 +161,23 @@ func (s *search) draftBoxes(
 	for _, b := range boxes {
 		depth = max(depth, len(b.cells))
 	}
-	if err := s.checkAnswer(len(forest.offset), depth <= 1); err != nil {
+	if err := s.checkAnswer(len(forest.Offset), depth <= 1); err != nil {
 		return nil, err
 	}
 	if depth <= 1 {
-		return s.draft(ctx, t, fittedTrees(forest.ensemble, forest.sum(boxes, len(t.Client.Slots))))
+		return s.draft(ctx, t, fittedTrees(forest.Ensemble, forest.sum(boxes, len(t.Client.Slots))))
 	}
 	return s.draft(ctx, t,
-		fittedTrees(forest.ensemble, forest.layers(boxes, len(t.Client.Slots), depth)...))
+		fittedTrees(forest.Ensemble, forest.layers(boxes, len(t.Client.Slots), depth)...))
 }
 
-func (s *search) newSealedForest(e *ensemble, t *inputs.Table) (*sealedForest, error) {
+func (s *search) newSealedForest(e *ensemble.Ensemble, t *inputs.Table) (*sealedForest, error) {
 	f := &sealedForest{
-		ensemble: e, functions: make(map[int]*inputs.Function), axisOf: make(map[int]int),
+		Ensemble: e, functions: make(map[int]*inputs.Function), axisOf: make(map[int]int),
 	}
 	var axes []*axis
 	for at := range t.Client.Columns {
-		reaches, tested := e.reaches[feature{column: at}]
+		reaches, tested := e.Reaches[ensemble.Feature{Column: at}]
 		if !tested {
 			continue
 		}
@@ -190,18 +193,18 @@ func (s *search) newSealedForest(e *ensemble, t *inputs.Table) (*sealedForest, e
 		axes[i].isolate(g.Sentinels()...)
 		f.functions[at], f.axisOf[at] = g, i
 	}
-	for _, nodes := range e.trees {
-		weighQuestions(nodes, 0, 1, func(q *question, weight float64) {
-			a := axes[f.axisOf[q.column]]
+	for _, nodes := range e.Trees {
+		weighQuestions(nodes, 0, 1, func(q *ensemble.Question, weight float64) {
+			a := axes[f.axisOf[q.Column]]
 			a.weight += weight
-			for _, v := range q.sentinels {
-				if a.col.Numeric() && f.functions[q.column].At(inputs.Cell{Number: v}) == v {
+			for _, v := range q.Sentinels {
+				if a.col.Numeric() && f.functions[q.Column].At(inputs.Cell{Number: v}) == v {
 					a.isolate(v)
 				}
 			}
-			if a.column == q.column && len(q.thresholds) > 0 {
-				a.below = a.below || float64(q.thresholds[0]) < a.col.Low
-				a.above = a.above || float64(slices.Max(q.thresholds)) > a.col.High
+			if a.column == q.Column && len(q.Thresholds) > 0 {
+				a.below = a.below || float64(q.Thresholds[0]) < a.col.Low
+				a.above = a.above || float64(slices.Max(q.Thresholds)) > a.col.High
 			}
 		})
 	}
@@ -212,15 +215,17 @@ func (s *search) newSealedForest(e *ensemble, t *inputs.Table) (*sealedForest, e
 // weighQuestions calls ask for the questions of the subtree at a node that a share of the rows
 // reaches, with an estimate of their effect on the scores. It returns the mean of the subtree's
 // leaves.
-func weighQuestions(t tree, at int, share float64, ask func(*question, float64)) []float64 {
+func weighQuestions(
+	t ensemble.Tree, at int, share float64, ask func(*ensemble.Question, float64),
+) []float64 {
 	n := &t[at]
-	if n.values != nil {
-		return slices.Clone(n.values)
+	if n.Values != nil {
+		return slices.Clone(n.Values)
 	}
 	const part = 0.7 // Branches are uneven, and most rows take the larger side.
-	mean, change := weighQuestions(t, at+1, share*part, ask), weighQuestions(t, n.yes, share*part, ask)
+	mean, change := weighQuestions(t, at+1, share*part, ask), weighQuestions(t, n.Yes, share*part, ask)
 	num.AddScaled(change, -1, mean)
-	ask(&n.question, share*max(num.MaxAbs(change), 0x1p-20))
+	ask(&n.Question, share*max(num.MaxAbs(change), 0x1p-20))
 	num.AddScaled(mean, 0.5, change)
 	return mean
 }
@@ -233,19 +238,19 @@ func (f *sealedForest) boxes() (out []box) {
 			features[column] = append(features[column], g.At(v))
 		}
 	}
-	var descend func(t tree, at int, cells map[int][]float64)
-	descend = func(t tree, at int, cells map[int][]float64) {
+	var descend func(t ensemble.Tree, at int, cells map[int][]float64)
+	descend = func(t ensemble.Tree, at int, cells map[int][]float64) {
 		n := &t[at]
-		if n.values != nil {
-			out = append(out, box{cells, n.values})
+		if n.Values != nil {
+			out = append(out, box{cells, n.Values})
 			return
 		}
-		i, values := f.axisOf[n.column], features[n.column]
+		i, values := f.axisOf[n.Column], features[n.Column]
 		sides := [2][]float64{make([]float64, len(values)), make([]float64, len(values))}
 		for k, v := range values {
-			sides[num.Bit(n.answer(v))][k] = float64(num.Bit(cells[i] == nil || cells[i][k] == 1))
+			sides[num.Bit(n.Answer(v))][k] = float64(num.Bit(cells[i] == nil || cells[i][k] == 1))
 		}
-		for side, next := range []int{at + 1, n.yes} {
+		for side, next := range []int{at + 1, n.Yes} {
 			if slices.Max(sides[side]) == 1 {
 				narrowed := maps.Clone(cells)
 				narrowed[i] = sides[side]
@@ -253,7 +258,7 @@ func (f *sealedForest) boxes() (out []box) {
 			}
 		}
 	}
-	for _, t := range f.trees {
+	for _, t := range f.Trees {
 		descend(t, 0, make(map[int][]float64))
 	}
 	return out
@@ -261,12 +266,12 @@ func (f *sealedForest) boxes() (out []box) {
 
 // scores returns the scores that the boxes give some rows of the table.
 func (f *sealedForest) scores(boxes []box, t *inputs.Table, rows []int) num.Grid {
-	out, cells := num.NewGrid(len(rows), len(f.offset)), make([]int, len(f.axes))
+	out, cells := num.NewGrid(len(rows), len(f.Offset)), make([]int, len(f.axes))
 	for r, at := range rows {
 		for i, a := range f.axes {
 			cells[i] = a.cellOf(t.Rows[at][a.column])
 		}
-		copy(out.Row(r), f.offset)
+		copy(out.Row(r), f.Offset)
 	next:
 		for _, b := range boxes {
 			for i, stay := range b.cells {
@@ -275,7 +280,7 @@ func (f *sealedForest) scores(boxes []box, t *inputs.Table, rows []int) num.Grid
 				}
 			}
 			for k, v := range b.values {
-				out.Row(r)[k] += float64(v * f.gains[k])
+				out.Row(r)[k] += float64(v * f.Gains[k])
 			}
 		}
 	}
@@ -296,7 +301,7 @@ func (a *axis) cellOf(v inputs.Cell) int {
 
 // sum returns the only layer of boxes that each have one column.
 func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
-	scores := num.Matrix{Atom: split.ClientVector, Rows: len(f.offset)}.Widened(slots)
+	scores := num.Matrix{Atom: split.ClientVector, Rows: len(f.Offset)}.Widened(slots)
 	offset := make([]float64, scores.Rows)
 	for _, b := range boxes {
 		for k, v := range b.values {
@@ -320,14 +325,14 @@ func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer)
 		depth = num.Period(depth)
 	}
 	step, indicator := 2*inside/float64(depth), leafIndicator(depth)
-	scores := num.Affine{Offset: make([]float64, len(f.offset))}
+	scores := num.Affine{Offset: make([]float64, len(f.Offset))}
 	u := units{size: make(map[string][]float64), shift: make(map[string][]float64)}
 	count := (len(boxes)*num.Period(slots)-1)/abi.VectorLengthMax + 1
 	for n := range count {
 		part := boxes[n*len(boxes)/count : (n+1)*len(boxes)/count]
 		l := fittedLayer{kind: graph.StepCurve, out: fmt.Sprint(leavesAtom, n)}
 		wrong := num.Matrix{Atom: split.ClientVector, Rows: len(part)}.Widened(slots)
-		values := num.Matrix{Atom: l.out, Rows: len(f.offset)}.Widened(len(part))
+		values := num.Matrix{Atom: l.out, Rows: len(f.Offset)}.Widened(len(part))
 		offset := make([]float64, len(part))
 		for r, b := range part {
 			offset[r] = inside - float64(step*float64(len(b.cells)))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -23,18 +24,18 @@ func largestTrees() treeLimits { return treeLimits{leaves: 4096, depth: 12} }
 
 // exceeded describes the first limit that the trees exceed, and how to train trees within it. It
 // returns the zero Problem if there is none.
-func (l treeLimits) exceeded(e *ensemble, c *inputs.Client) spec.Problem {
+func (l treeLimits) exceeded(e *ensemble.Ensemble, c *inputs.Client) spec.Problem {
 	switch {
-	case e.countsWords(c):
+	case e.CountsWords(c):
 		return spec.Problem{What: "the trees split on counted words", Try: "use a linear model"}
-	case e.leaves > l.leaves:
+	case e.Leaves > l.leaves:
 		return spec.Problem{
-			What: fmt.Sprintf("the trees have %d leaves, more than %d", e.leaves, l.leaves),
+			What: fmt.Sprintf("the trees have %d leaves, more than %d", e.Leaves, l.leaves),
 			Try:  fmt.Sprintf("train at most %d trees in all with max_depth=4", l.leaves/16),
 		}
-	case e.depth > l.depth:
+	case e.Depth > l.depth:
 		return spec.Problem{
-			What: fmt.Sprintf("the trees have depth %d, more than %d", e.depth, l.depth),
+			What: fmt.Sprintf("the trees have depth %d, more than %d", e.Depth, l.depth),
 			Try:  fmt.Sprintf("train them with max_depth=%d", l.depth),
 		}
 	}
@@ -44,12 +45,12 @@ func (l treeLimits) exceeded(e *ensemble, c *inputs.Client) spec.Problem {
 // draftPublicTrees makes a public Brain of a normalised ensemble. It also returns a note that tells
 // the author whether the node or the client finds the leaves, and which parts become public.
 func draftPublicTrees(
-	ctx context.Context, job *draft.Job, e *ensemble,
+	ctx context.Context, job *draft.Job, e *ensemble.Ensemble,
 ) (*draft.Draft, string, error) {
 	if job.Options.Edges == spec.EdgesData {
-		e.narrow()
+		e.Narrow()
 	} else {
-		e.rank(job.Table.Client)
+		e.Rank(job.Table.Client)
 	}
 
 	s := &search{Job: *job}
@@ -58,7 +59,7 @@ func draftPublicTrees(
 
 // placeTrees decides whether the node or the client finds the leaves.
 func (s *search) placeTrees(
-	ctx context.Context, e *ensemble, t *inputs.Table,
+	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table,
 ) (d *draft.Draft, note string, err error) {
 	const (
 		onNode = "the node evaluates the trees (--edges %s)%s; the recipe shows %s, and the weights " +
@@ -105,6 +106,6 @@ func (s *search) placeTrees(
 const walkOr = "omit --edges, so that clients walk the trees, or "
 
 // fittedTrees returns the part of the node's layers that is the same for all trees.
-func fittedTrees(e *ensemble, layers ...fittedLayer) *fitted {
-	return &fitted{layers: layers, gain: slices.Max(e.gains), limit: draft.ScoreSize, exact: true}
+func fittedTrees(e *ensemble.Ensemble, layers ...fittedLayer) *fitted {
+	return &fitted{layers: layers, gain: slices.Max(e.Gains), limit: draft.ScoreSize, exact: true}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
@@ -33,10 +34,10 @@ type walk struct {
 }
 
 // newWalk encodes the trees. It leaves the client only the slots that the trees read.
-func newWalk(ctx context.Context, e *ensemble, c *inputs.Client) (*walk, error) {
+func newWalk(ctx context.Context, e *ensemble.Ensemble, c *inputs.Client) (*walk, error) {
 	c.Slots = slices.DeleteFunc(c.Slots, func(s inputs.Slot) bool { return s.Kind != inputs.SlotTerm })
-	w, numbers := &walk{first: len(c.Slots)}, make(map[feature]int)
-	for _, t := range e.trees {
+	w, numbers := &walk{first: len(c.Slots)}, make(map[ensemble.Feature]int)
+	for _, t := range e.Trees {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -47,23 +48,23 @@ func newWalk(ctx context.Context, e *ensemble, c *inputs.Client) (*walk, error) 
 		)
 		slots := make(map[string]int)
 		for _, n := range t {
-			if n.values == nil {
-				if _, known := numbers[n.feature]; !known {
-					numbers[n.feature], w.features = len(w.features),
-						append(w.features, featureLine(n.question.feature, c))
+			if n.Values == nil {
+				if _, known := numbers[n.Feature]; !known {
+					numbers[n.Feature], w.features = len(w.features),
+						append(w.features, featureLine(n.Question.Feature, c))
 				}
-				line.AddBranch(numbers[n.feature], n.thresholds, n.missing)
+				line.AddBranch(numbers[n.Feature], n.Thresholds, n.Missing)
 				continue
 			}
 			key = key[:0]
-			for _, v := range n.values {
+			for _, v := range n.Values {
 				key = binary.LittleEndian.AppendUint64(key, math.Float64bits(v))
 			}
 			if at, shared := slots[string(key)]; shared {
 				line.AddSharedLeaf(at)
 				continue
 			}
-			slots[string(key)], values = len(values), append(values, n.values)
+			slots[string(key)], values = len(values), append(values, n.Values)
 			line.AddLeaf()
 		}
 		w.trees, w.values = append(w.trees, &line), append(w.values, values)
@@ -72,10 +73,10 @@ func newWalk(ctx context.Context, e *ensemble, c *inputs.Client) (*walk, error) 
 }
 
 // featureLine returns the recipe's line for the feature.
-func featureLine(f feature, c *inputs.Client) recipe.Line {
-	switch col := &c.Columns[f.column]; {
+func featureLine(f ensemble.Feature, c *inputs.Client) recipe.Line {
+	switch col := &c.Columns[f.Column]; {
 	case col.Text:
-		at := f.term + slices.IndexFunc(c.Slots, func(s inputs.Slot) bool { return s.Column == f.column })
+		at := f.Term + slices.IndexFunc(c.Slots, func(s inputs.Slot) bool { return s.Column == f.Column })
 		return &recipe.Feature{
 			Kind: recipe.FeatureElement, From: recipe.Place{Vector: inputs.VectorName, Slot: at},
 			Shift: c.Slots[at].Shift,
@@ -83,7 +84,7 @@ func featureLine(f feature, c *inputs.Client) recipe.Line {
 	case col.Values != nil:
 		return &recipe.Feature{Kind: recipe.FeatureCategory, Of: col.Value(), Values: col.Values}
 	default:
-		return &recipe.Feature{Kind: recipe.FeatureNumber, Of: c.ComparedValue(f.column)}
+		return &recipe.Feature{Kind: recipe.FeatureNumber, Of: c.ComparedValue(f.Column)}
 	}
 }
 
@@ -139,12 +140,12 @@ func (w *walk) place(capacity int) []num.Matrix {
 }
 
 // smallerTrees returns the advice for trees that are larger than a limit by some ratio.
-func smallerTrees(e *ensemble, ratio float64) string {
+func smallerTrees(e *ensemble.Ensemble, ratio float64) string {
 	const margin = 0.9
-	each := int(margin * float64(e.leaves) / ratio / float64(len(e.trees)))
+	each := int(margin * float64(e.Leaves) / ratio / float64(len(e.Trees)))
 	if each < 8 {
-		return fmt.Sprintf("train at most %d of the %d trees", int(margin*float64(len(e.trees))/ratio),
-			len(e.trees))
+		return fmt.Sprintf("train at most %d of the %d trees", int(margin*float64(len(e.Trees))/ratio),
+			len(e.Trees))
 	}
 	return fmt.Sprintf("train them with at most %d leaves each (max_leaf_nodes in scikit-learn, "+
 		"num_leaves in LightGBM, max_leaves in XGBoost)", each)
@@ -152,7 +153,7 @@ func smallerTrees(e *ensemble, ratio float64) string {
 
 // walkTrees makes the Brain in which the client finds the leaves.
 func (s *search) walkTrees(
-	ctx context.Context, e *ensemble, t *inputs.Table,
+	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table,
 ) (*draft.Draft, error) {
 	w, err := newWalk(ctx, e, t.Client)
 	if err != nil {
@@ -166,7 +167,7 @@ func (s *search) walkTrees(
 	if room := t.Client.Room(); need > room {
 		return nil, spec.Problem{
 			What: fmt.Sprintf("the trees have %d leaves and take %s in a recipe, which has room for %s",
-				e.leaves, show.Bytes(int64(need)), show.Bytes(int64(room))),
+				e.Leaves, show.Bytes(int64(need)), show.Bytes(int64(room))),
 			Try: smallerTrees(e, float64(need)/float64(max(1, room))),
 		}
 	}
@@ -176,7 +177,7 @@ func (s *search) walkTrees(
 		return nil, err
 	}
 	s.Options.Progress("compiling")
-	if len(e.offset) <= abi.OutputsMax {
+	if len(e.Offset) <= abi.OutputsMax {
 		return s.walkWithDots(ctx, e, w, t, sets[0])
 	}
 	return s.walkWithMatrices(ctx, e, w, t, sets)
@@ -184,9 +185,9 @@ func (s *search) walkTrees(
 
 // walkFiles makes the files of a Brain whose node multiplies each input by its part.
 func (s *search) walkFiles(
-	e *ensemble, w *walk, t *inputs.Table, parts []num.Matrix, node *writer, dots bool,
+	e *ensemble.Ensemble, w *walk, t *inputs.Table, parts []num.Matrix, node *writer, dots bool,
 ) (*draft.Draft, *fitted) {
-	scores := num.Affine{Parts: parts, Offset: make([]float64, len(e.offset))}
+	scores := num.Affine{Parts: parts, Offset: make([]float64, len(e.Offset))}
 	f := fittedTrees(e, fittedLayer{kind: graph.StepScores, arguments: []num.Affine{scores}})
 	node.length = parts[0].Cols
 	d := s.files(t, f, node, dots)
@@ -202,7 +203,7 @@ func (s *search) walkFiles(
 
 // walkWithDots computes each score as a dot product, which needs no keys.
 func (s *search) walkWithDots(
-	ctx context.Context, e *ensemble, w *walk, t *inputs.Table, params *fhe.Params,
+	ctx context.Context, e *ensemble.Ensemble, w *walk, t *inputs.Table, params *fhe.Params,
 ) (*draft.Draft, error) {
 	parts := w.place(abi.VectorLengthMax)
 	if len(parts) != 1 {
@@ -213,7 +214,7 @@ func (s *search) walkWithDots(
 	}
 	p := parts[0]
 	// Fewer bits for the values leave more for the scale, and so a larger proven precision.
-	for frac := walkFraction(p, len(e.trees)); ; frac-- {
+	for frac := walkFraction(p, len(e.Trees)); ; frac-- {
 		node := &writer{lines: []recipe.Line{&recipe.Input{Result: "x", Vector: inputs.VectorName}}}
 		node.fracMax = frac
 		node.put("w", p.Weights, offsetBits, p.Rows, p.Cols)
@@ -258,11 +259,11 @@ func walkFraction(p num.Matrix, trees int) int {
 
 // walkWithMatrices computes more scores than a task has outputs, as one vector.
 func (s *search) walkWithMatrices(
-	ctx context.Context, e *ensemble, w *walk, t *inputs.Table, sets []*fhe.Params,
+	ctx context.Context, e *ensemble.Ensemble, w *walk, t *inputs.Table, sets []*fhe.Params,
 ) (*draft.Draft, error) {
 	capacity := 0
 	for _, params := range sets {
-		capacity = max(1, min(params.Slots(), abi.VectorLengthMax/len(e.offset)))
+		capacity = max(1, min(params.Slots(), abi.VectorLengthMax/len(e.Offset)))
 		parts := w.place(capacity)
 		if parts == nil {
 			continue
@@ -292,7 +293,7 @@ func (s *search) walkWithMatrices(
 	room := abi.InputsMax * max(capacity-largest, capacity/2)
 	return nil, spec.Problem{
 		What: fmt.Sprintf("the trees have %d different leaves, and for %d scores a request has room for "+
-			"%d vectors of %d", slots, len(e.offset), abi.InputsMax, capacity),
-		Try: smallerTrees(e, float64(e.leaves)/float64(min(room, capacity*len(e.trees)))),
+			"%d vectors of %d", slots, len(e.Offset), abi.InputsMax, capacity),
+		Try: smallerTrees(e, float64(e.Leaves)/float64(min(room, capacity*len(e.Trees)))),
 	}
 }

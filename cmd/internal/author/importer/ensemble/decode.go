@@ -1,4 +1,4 @@
-package importer
+package ensemble
 
 import (
 	"math"
@@ -13,18 +13,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// complete adds the parts that all methods share to a draft of the trees: the lines that restore
+// Complete adds the parts that all methods share to a draft of the trees: the lines that restore
 // their offsets and gains, and the notes on rows that may take another branch.
-func (e *ensemble) complete(d *draft.Draft) {
+func (e *Ensemble) Complete(d *draft.Draft) {
 	t := d.Job.Table
 	d.Recipe.Decode = e.decode(d.Recipe.Decode, d.Report, d.Job.Judge.Ending)
-	d.Warnings = append(d.Warnings, e.roundingWarnings(t)...)
+	d.Warnings = append(d.Warnings, e.RoundingWarnings(t)...)
 
 	var names []string
 	for i, col := range t.Client.Columns {
-		if e.doubtful[i] && col.Formula != nil {
+		if e.Doubtful[i] && col.Formula != nil {
 			names = append(names, t.Client.ReadBy(col.Formula)...)
-		} else if e.doubtful[i] {
+		} else if e.Doubtful[i] {
 			names = append(names, col.Name)
 		}
 	}
@@ -39,13 +39,13 @@ func (e *ensemble) complete(d *draft.Draft) {
 // tieWidth returns the distance within which the votes for two classes are a tie. It covers the
 // rounding of the leaves and, several times over, the usual error of encryption. The
 // rounding errors of many sealed numbers hardly ever add up to their bound.
-func (e *ensemble) tieWidth(r *report.Report) float64 {
+func (e *Ensemble) tieWidth(r *report.Report) float64 {
 	const spareBits = 3
 	if r.Costs.Params == abi.ParamsForest {
 		return 2 * r.Sealed.Rounding
 	}
 	bits := min(draft.QuantisedBits, r.Costs.HonestBits-spareBits)
-	width := math.Ldexp(slices.Max(e.gains)*draft.ScoreSize, -bits)
+	width := math.Ldexp(slices.Max(e.Gains)*draft.ScoreSize, -bits)
 	if r.Sealed != nil {
 		width += 2 * r.Sealed.Rounding / max(1, math.Sqrt(float64(r.Sealed.Numbers))/2)
 	}
@@ -55,14 +55,14 @@ func (e *ensemble) tieWidth(r *report.Report) float64 {
 // decode completes the lines of a recipe's decode section, which apply only the largest gain. It
 // keeps noise from making a score negative, and from deciding a tie between a forest's votes, or
 // between a probability and its threshold.
-func (e *ensemble) decode(lines []recipe.Line, r *report.Report, end split.Ending) []recipe.Line {
+func (e *Ensemble) decode(lines []recipe.Line, r *report.Report, end split.Ending) []recipe.Line {
 	var scale []recipe.Line
-	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
-		factors := make([]float64, len(e.gains))
-		num.AddScaled(factors, 1/largest, e.gains)
+	if largest := slices.Max(e.Gains); slices.Min(e.Gains) < largest {
+		factors := make([]float64, len(e.Gains))
+		num.AddScaled(factors, 1/largest, e.Gains)
 		scale = append(scale, &recipe.TimesNumbers{Numbers: factors})
 	}
-	scale = append(scale, &recipe.PlusNumbers{Numbers: e.offset})
+	scale = append(scale, &recipe.PlusNumbers{Numbers: e.Offset})
 	if e.positive {
 		scale = append(scale, &recipe.Form{Form: recipe.Positive})
 	}

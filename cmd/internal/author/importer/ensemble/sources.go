@@ -1,4 +1,4 @@
-package importer
+package ensemble
 
 import (
 	"context"
@@ -13,16 +13,16 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// feature is a value of a request that trees test: a number, a category, or the count of a term.
-type feature struct {
-	column int
-	// term is the index of a term if the column is a text.
-	term int
+// Feature is a value of a request that trees test: a number, a category, or the count of a term.
+type Feature struct {
+	Column int
+	// Term is the index of a term if the column is a text.
+	Term int
 }
 
 // source describes an element of a forest's input as a function of one feature.
 type source struct {
-	feature
+	Feature
 	// varies is false for a constant, and invalid is set if the element is no such function.
 	varies, invalid bool
 	// scaled is set if the element is the result of arithmetic.
@@ -38,7 +38,7 @@ type source struct {
 
 // probe is a row that differs from the base row of [sources] in one feature.
 type probe struct {
-	feature
+	Feature
 	// category is the index of a category; number is a multiple of the base row's number, or a count.
 	category int
 	number   float64
@@ -54,18 +54,18 @@ func probesOf(c *inputs.Client) (base []inputs.Cell, list []probe) {
 		case col.Text && col.Use == inputs.ColumnSent:
 			base[i].Counts = make([]float64, len(c.WordsOf(i).Terms))
 			for term := range base[i].Counts {
-				list = append(list, probe{feature: feature{i, term}, number: 1})
+				list = append(list, probe{Feature: Feature{i, term}, number: 1})
 			}
 		case len(col.Values) > 0:
 			base[i].Text = col.Values[0]
 			for k := 1; k < len(col.Values) && col.Use == inputs.ColumnSent; k++ {
-				list = append(list, probe{feature: feature{column: i}, category: k})
+				list = append(list, probe{Feature: Feature{Column: i}, category: k})
 			}
 		case col.Use == inputs.ColumnSent:
 			_, exponent := math.Frexp(max(math.Abs(col.Low), math.Abs(col.High)))
 			base[i].Number = math.Ldexp(4, exponent)
 			for _, times := range []float64{-1, between, math.NaN()}[:2+num.Bit(col.Empty)] {
-				list = append(list, probe{feature: feature{column: i}, number: times})
+				list = append(list, probe{Feature: Feature{Column: i}, number: times})
 			}
 		}
 	}
@@ -75,10 +75,10 @@ func probesOf(c *inputs.Client) (base []inputs.Cell, list []probe) {
 // row returns the probe's row.
 func (p probe) row(c *inputs.Client, base []inputs.Cell) []inputs.Cell {
 	row := slices.Clone(base)
-	switch col, to := &c.Columns[p.column], &row[p.column]; {
+	switch col, to := &c.Columns[p.Column], &row[p.Column]; {
 	case col.Text:
 		to.Counts = slices.Clone(to.Counts)
-		to.Counts[p.term] = p.number
+		to.Counts[p.Term] = p.number
 	case col.Values != nil:
 		to.Text = col.Values[p.category]
 	default:
@@ -118,8 +118,8 @@ func sources(
 		for k, p := range batch {
 			for i, v := range g.Row(k + 1) {
 				s := &out[i]
-				if !num.Identical(v, first[i]) || s.varies && s.feature == p.feature {
-					s.observe(p, &c.Columns[p.column], base[p.column].Number, first[i], v)
+				if !num.Identical(v, first[i]) || s.varies && s.Feature == p.Feature {
+					s.observe(p, &c.Columns[p.Column], base[p.Column].Number, first[i], v)
 				}
 			}
 		}
@@ -127,7 +127,7 @@ func sources(
 	inexact := func(v float64) bool { return !num.Identical(v, float64(float32(v))) }
 	for i := range out {
 		s := &out[i]
-		col := &c.Columns[s.column]
+		col := &c.Columns[s.Column]
 		plain := s.factor == 1 && s.offset == 0 && !col.Text && !col.Formula.Rounds()
 		s.scaled = s.factor != 0 && !plain || slices.ContainsFunc(s.codes, inexact)
 	}
@@ -138,10 +138,10 @@ func sources(
 // the probe's column is unit.
 func (s *source) observe(p probe, col *inputs.Column, unit, first, v float64) {
 	if !s.varies {
-		s.feature, s.varies, s.missing = p.feature, true, first
+		s.Feature, s.varies, s.missing = p.Feature, true, first
 	}
 	switch {
-	case s.feature != p.feature:
+	case s.Feature != p.Feature:
 		s.invalid = true
 	case col.Text:
 		s.factor = v - first
@@ -160,23 +160,23 @@ func (s *source) observe(p probe, col *inputs.Column, unit, first, v float64) {
 	}
 }
 
-// question is a test of one feature. The answer is yes if the feature, as a float32, is above an
+// Question is a test of one feature. The answer is yes if the feature, as a float32, is above an
 // odd number of the thresholds, which ascend. A category counts as its index.
-type question struct {
-	feature
-	thresholds []float32
-	// exact has the thresholds in full, if the model compares the feature as a float64.
-	exact []float64
-	// missing is the answer for an empty cell, and for the sentinels.
-	missing   bool
-	sentinels []float64
+type Question struct {
+	Feature
+	Thresholds []float32
+	// Exact has the thresholds in full, if the model compares the feature as a float64.
+	Exact []float64
+	// Missing is the answer for an empty cell, and for the sentinels.
+	Missing   bool
+	Sentinels []float64
 }
 
-func (q *question) answer(v float64) bool {
+func (q *Question) Answer(v float64) bool {
 	if math.IsNaN(v) {
-		return q.missing
+		return q.Missing
 	}
-	below, _ := slices.BinarySearch(q.thresholds, float32(v))
+	below, _ := slices.BinarySearch(q.Thresholds, float32(v))
 	return below%2 == 1
 }
 
@@ -222,14 +222,14 @@ func (s *source) holds(f *onnx.Forest, b *onnx.Branch, v float64) bool {
 // question's no leads to the branch's Yes.
 func (s *source) question(
 	f *onnx.Forest, b *onnx.Branch, col *inputs.Column,
-) (q question, inverted bool) {
-	q.feature = s.feature
+) (q Question, inverted bool) {
+	q.Feature = s.Feature
 	switch {
 	case s.codes != nil:
 		inverted = s.holds(f, b, s.codes[0])
 		for k, v := range s.codes {
-			if yes := s.holds(f, b, v) != inverted; yes != (len(q.thresholds)%2 == 1) {
-				q.thresholds = append(q.thresholds, float32(k-1))
+			if yes := s.holds(f, b, v) != inverted; yes != (len(q.Thresholds)%2 == 1) {
+				q.Thresholds = append(q.Thresholds, float32(k-1))
 			}
 		}
 		return q, inverted
@@ -239,10 +239,10 @@ func (s *source) question(
 		inverted = s.setThresholds(&q, f, b, f.Exact && !s.scaled && col.Numeric())
 		// Behind other arithmetic, a sentinel would reveal the scaler's parameters.
 		if s.offset == 0 && (s.factor == 1 || slices.Equal(f.Absent, []float64{0})) {
-			q.sentinels = f.Absent
+			q.Sentinels = f.Absent
 		}
 	}
-	q.missing = s.varies && col.Empty && !col.Text && s.holds(f, b, s.missing) != inverted
+	q.Missing = s.varies && col.Empty && !col.Text && s.holds(f, b, s.missing) != inverted
 	return q, inverted
 }
 
@@ -250,7 +250,7 @@ func (s *source) question(
 // its answer, and returns the answer below the first. wide is set if the element is the column
 // itself, as a float64.
 func (s *source) setThresholds(
-	q *question, f *onnx.Forest, b *onnx.Branch, wide bool,
+	q *Question, f *onnx.Forest, b *onnx.Branch, wide bool,
 ) (first bool) {
 	points := slices.Concat(b.Members, f.Absent)
 	if b.Test != "in" {
@@ -277,9 +277,9 @@ func (s *source) setThresholds(
 		centre, width := (p-s.offset)/s.factor, s.tolerance(p)/math.Abs(s.factor)
 		add := func(exact float64, rounded float32) {
 			if wide {
-				q.exact, rounded = append(q.exact, exact), num.Narrow(exact)
+				q.Exact, rounded = append(q.Exact, exact), num.Narrow(exact)
 			}
-			q.thresholds = append(q.thresholds, num.Writable(rounded))
+			q.Thresholds = append(q.Thresholds, num.Writable(rounded))
 		}
 		if at != below {
 			add(math.Nextafter(p, math.Inf(-1)), num.Before(float32(centre-width)))
@@ -289,6 +289,6 @@ func (s *source) setThresholds(
 		}
 		below = above
 	}
-	slices.Sort(q.thresholds)
+	slices.Sort(q.Thresholds)
 	return first
 }

@@ -1,4 +1,4 @@
-package importer
+package ensemble
 
 import (
 	"context"
@@ -19,53 +19,53 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
-// ensemble holds all decision trees of a model, in terms of the request's features. The scores are
+// Ensemble holds all decision trees of a model, in terms of the request's features. The scores are
 // the offset plus the values of the leaves that a row reaches, times the gains.
-type ensemble struct {
-	trees         []tree
-	offset, gains []float64
-	leaves, depth int
+type Ensemble struct {
+	Trees         []Tree
+	Offset, Gains []float64
+	Leaves, Depth int
 	// positive is set if no score can be negative.
 	positive bool
-	// doubtful has the columns in which [source.doubtful] holds for some branch.
-	doubtful map[int]bool
+	// Doubtful has the columns in which [source.doubtful] holds for some branch.
+	Doubtful map[int]bool
 	// narrowed has the columns that are rounded to 32 bits, although the trained model may not.
 	// trusted is set if the file's trees round only where the model does.
 	narrowed map[int]bool
 	trusted  bool
-	// reaches has a key for each feature that is tested. Its value is true if the model asks only
+	// Reaches has a key for each feature that is tested. Its value is true if the model asks only
 	// whether the feature reaches a number, as XGBoost does, and not whether it exceeds one.
-	reaches map[feature]bool
-	// reasons is nil unless the leaves have effects.
-	reasons *report.Reasons
-	// additive is nil unless the trees are those of an additive model.
-	additive *additive.Forest
+	Reaches map[Feature]bool
+	// Reasons is nil unless the leaves have effects.
+	Reasons *report.Reasons
+	// Additive is nil unless the trees are those of an additive model.
+	Additive *additive.Forest
 }
 
-// newEnsemble returns an ensemble without trees, whose scores begin at the offsets.
-func newEnsemble(offset []float64) *ensemble {
-	return &ensemble{
-		offset: slices.Clone(offset), gains: slices.Repeat([]float64{1}, len(offset)),
-		reaches: make(map[feature]bool), narrowed: make(map[int]bool), doubtful: make(map[int]bool),
+// New returns an ensemble without trees, whose scores begin at the offsets.
+func New(offset []float64) *Ensemble {
+	return &Ensemble{
+		Offset: slices.Clone(offset), Gains: slices.Repeat([]float64{1}, len(offset)),
+		Reaches: make(map[Feature]bool), narrowed: make(map[int]bool), Doubtful: make(map[int]bool),
 	}
 }
 
-// tree lists its nodes in preorder. A branch's subtree for no follows it directly.
-type tree []treeNode
+// Tree lists its nodes in preorder. A branch's subtree for no follows it directly.
+type Tree []Node
 
-// treeNode is a branch, or a leaf if it has values.
-type treeNode struct {
-	question
-	// yes is the index of the subtree for yes.
-	yes    int
-	values []float64
-	// cover is [onnx.Branch.Cover], and effects has a leaf's value for each reason.
-	cover   float64
-	effects []float64
+// Node is a branch, or a leaf if it has values.
+type Node struct {
+	Question
+	// Yes is the index of the subtree for yes.
+	Yes    int
+	Values []float64
+	// Cover is [onnx.Branch.Cover], and Effects has a leaf's value for each reason.
+	Cover   float64
+	Effects []float64
 }
 
-// readEnsemble translates the trees of a model. Its scores must be affine in their outputs.
-func readEnsemble(ctx context.Context, v *split.View, c *inputs.Client) (*ensemble, error) {
+// Read translates the trees of a model. Its scores must be affine in their outputs.
+func Read(ctx context.Context, v *split.View, c *inputs.Client) (*Ensemble, error) {
 	m := v.Mapper(ctx, c)
 	nodes, atoms := graph.Forests(v.Model, v.Ending.Scores), []string{split.ClientVector}
 	if len(v.Analysis.Steps) > 1 {
@@ -83,7 +83,7 @@ func readEnsemble(ctx context.Context, v *split.View, c *inputs.Client) (*ensemb
 		return nil, err
 	}
 	scores = v.Ending.Mixed(scores)
-	e := newEnsemble(scores.Offset)
+	e := New(scores.Offset)
 	e.trusted = v.Model.Producer == exporter
 	known := make(map[string][]source)
 	for _, part := range scores.Parts {
@@ -106,7 +106,7 @@ func readEnsemble(ctx context.Context, v *split.View, c *inputs.Client) (*ensemb
 			}
 		}
 	}
-	if len(e.reaches) == 0 {
+	if len(e.Reaches) == 0 {
 		return nil, spec.Problem{
 			What: "the trees have no splits, so the model answers the same to every request",
 			Try:  "train it on more rows, or allow smaller leaves",
@@ -140,17 +140,17 @@ func combined(n *onnx.Node) spec.Problem {
 
 // add appends a tree of a node, without the branches that send all requests the same way. scores
 // maps the node's output to the scores.
-func (e *ensemble) add(
+func (e *Ensemble) add(
 	n *onnx.Node, t onnx.Tree, from []source, c *inputs.Client, scores num.Matrix,
 ) error {
 	// yesOf is the index of the branch whose subtree for yes begins here, or -1.
 	type visit struct{ at, yesOf, depth int }
-	out := make(tree, 0, len(t))
+	out := make(Tree, 0, len(t))
 	for open := []visit{{yesOf: -1}}; len(open) > 0; {
 		v := open[len(open)-1]
 		open = open[:len(open)-1]
 		if v.yesOf >= 0 {
-			out[v.yesOf].yes = len(out)
+			out[v.yesOf].Yes = len(out)
 		}
 		b := &t[v.at]
 		if b.Test == "" {
@@ -158,58 +158,58 @@ func (e *ensemble) add(
 			if b.Adds != nil {
 				values.AddProduct(num.Grid{Rows: 1, Cols: len(b.Adds), Values: b.Adds}, scores.Weights)
 			}
-			out = append(out, treeNode{values: values.Values, cover: b.Cover})
-			e.leaves, e.depth = e.leaves+1, max(e.depth, v.depth)
+			out = append(out, Node{Values: values.Values, Cover: b.Cover})
+			e.Leaves, e.Depth = e.Leaves+1, max(e.Depth, v.depth)
 			continue
 		}
 		s := &from[b.Column]
 		if s.invalid || !num.Finite(s.factor) {
 			return spec.Problem{
 				What: fmt.Sprintf("the trees of %s split on a value that clients cannot compute from column %q",
-					n.Name, c.Columns[s.column].Name),
+					n.Name, c.Columns[s.Column].Name),
 				Try: "train the trees on the original columns",
 			}
 		}
-		q, inverted := s.question(n.Forest, b, &c.Columns[s.column])
+		q, inverted := s.question(n.Forest, b, &c.Columns[s.Column])
 		yes, no := b.Yes, b.No
 		if inverted {
 			yes, no = no, yes
 		}
-		if len(q.thresholds) == 0 && !q.missing {
+		if len(q.Thresholds) == 0 && !q.Missing {
 			open = append(open, visit{no, -1, v.depth})
 			continue
 		}
 		rounded := s.scaled || !n.Forest.Exact && !e.trusted
-		if s.codes == nil && (rounded || c.Columns[s.column].Calculated()) {
-			e.narrowed[s.column] = true
+		if s.codes == nil && (rounded || c.Columns[s.Column].Calculated()) {
+			e.narrowed[s.Column] = true
 		}
 		if s.doubtful(b) {
-			e.doubtful[s.column] = true
+			e.Doubtful[s.Column] = true
 		}
-		reaches, seen := e.reaches[q.feature]
-		e.reaches[q.feature] = (reaches || !seen) && (b.Test == "<" || b.Test == ">=") == (s.factor > 0)
+		reaches, seen := e.Reaches[q.Feature]
+		e.Reaches[q.Feature] = (reaches || !seen) && (b.Test == "<" || b.Test == ">=") == (s.factor > 0)
 		open = append(open, visit{yes, len(out), v.depth + 1}, visit{no, -1, v.depth + 1})
-		out = append(out, treeNode{question: q})
+		out = append(out, Node{Question: q})
 	}
-	e.trees = append(e.trees, out)
+	e.Trees = append(e.Trees, out)
 	return nil
 }
 
-// branches yields the questions of all trees.
-func (e *ensemble) branches(yield func(*question) bool) {
-	for _, t := range e.trees {
+// Branches yields the questions of all trees.
+func (e *Ensemble) Branches(yield func(*Question) bool) {
+	for _, t := range e.Trees {
 		for i := range t {
-			if t[i].values == nil && !yield(&t[i].question) {
+			if t[i].Values == nil && !yield(&t[i].Question) {
 				return
 			}
 		}
 	}
 }
 
-// leaves yields the values of the tree's leaves.
-func (t tree) leaves(yield func([]float64) bool) {
+// Leaves yields the values of the tree's leaves.
+func (t Tree) Leaves(yield func([]float64) bool) {
 	for i := range t {
-		if t[i].values != nil && !yield(t[i].values) {
+		if t[i].Values != nil && !yield(t[i].Values) {
 			return
 		}
 	}
@@ -217,99 +217,99 @@ func (t tree) leaves(yield func([]float64) bool) {
 
 // centre moves the mean of each tree's leaves into the offset, because the noise of a score grows
 // with the values that are multiplied. It returns the least and the greatest sum of the leaves.
-func (e *ensemble) centre() (low, high []float64) {
-	low, high = make([]float64, len(e.offset)), make([]float64, len(e.offset))
-	for _, t := range e.trees {
+func (e *Ensemble) centre() (low, high []float64) {
+	low, high = make([]float64, len(e.Offset)), make([]float64, len(e.Offset))
+	for _, t := range e.Trees {
 		count := float64(len(t)/2 + 1)
-		for k := range e.offset {
+		for k := range e.Offset {
 			mean, least, greatest := 0.0, math.Inf(1), math.Inf(-1)
-			for values := range t.leaves {
+			for values := range t.Leaves {
 				mean += values[k] / count
 				least, greatest = min(least, values[k]), max(greatest, values[k])
 			}
-			for values := range t.leaves {
+			for values := range t.Leaves {
 				values[k] -= mean
 			}
-			e.offset[k] += mean
+			e.Offset[k] += mean
 			low[k], high[k] = low[k]+least-mean, high[k]+greatest-mean
 		}
 	}
 	return low, high
 }
 
-// normalise centres the leaves and chooses the gains so that no request at all has a sum of leaves
+// Normalise centres the leaves and chooses the gains so that no request at all has a sum of leaves
 // beyond ScoreSize. With separate, each score gets a gain of its own, for numbers in different
 // units.
-func (e *ensemble) normalise(separate bool) error {
+func (e *Ensemble) Normalise(separate bool) error {
 	const room = 1 + 0x1p-6 // for rounding and noise
 	low, high := e.centre()
 	e.positive = true
-	for k := range e.gains {
-		e.positive = e.positive && e.offset[k]+low[k] >= -num.Rounding*math.Abs(e.offset[k])
+	for k := range e.Gains {
+		e.positive = e.positive && e.Offset[k]+low[k] >= -num.Rounding*math.Abs(e.Offset[k])
 		reach := max(-low[k], high[k])
 		if !separate {
 			reach = max(num.MaxAbs(low), num.MaxAbs(high))
 		}
-		if !num.Finite(reach) || !num.Finite(e.offset[k]) {
+		if !num.Finite(reach) || !num.Finite(e.Offset[k]) {
 			return spec.Problem{
 				What: "a leaf of the trees has a value that is not finite",
 				Try:  "train the model on finite targets",
 			}
 		}
 		_, exponent := math.Frexp(max(reach, 0x1p-200) * room / draft.ScoreSize)
-		e.gains[k] = math.Ldexp(1, exponent)
+		e.Gains[k] = math.Ldexp(1, exponent)
 	}
-	for _, t := range e.trees {
-		for values := range t.leaves {
+	for _, t := range e.Trees {
+		for values := range t.Leaves {
 			for k := range values {
-				values[k] /= e.gains[k]
+				values[k] /= e.Gains[k]
 			}
 		}
 	}
 	return nil
 }
 
-// scores returns the scores of some rows of a table without texts.
-func (e *ensemble) scores(t *inputs.Table, rows []int) num.Grid {
-	out := num.NewGrid(len(rows), len(e.offset))
+// Scores returns the scores of some rows of a table without texts.
+func (e *Ensemble) Scores(t *inputs.Table, rows []int) num.Grid {
+	out := num.NewGrid(len(rows), len(e.Offset))
 	for i, at := range rows {
 		row, sums := t.Rows[at], out.Row(i)
-		copy(sums, e.offset)
-		for _, nodes := range e.trees {
+		copy(sums, e.Offset)
+		for _, nodes := range e.Trees {
 			n := 0
-			for nodes[n].values == nil {
-				q := &nodes[n].question
-				v := row[q.column].Number
-				if values := t.Client.Columns[q.column].Values; values != nil {
-					v = float64(slices.Index(values, row[q.column].Text))
+			for nodes[n].Values == nil {
+				q := &nodes[n].Question
+				v := row[q.Column].Number
+				if values := t.Client.Columns[q.Column].Values; values != nil {
+					v = float64(slices.Index(values, row[q.Column].Text))
 				}
-				if q.answer(v) {
-					n = nodes[n].yes
+				if q.Answer(v) {
+					n = nodes[n].Yes
 				} else {
 					n++
 				}
 			}
-			for k, v := range nodes[n].values {
-				sums[k] += float64(v * e.gains[k])
+			for k, v := range nodes[n].Values {
+				sums[k] += float64(v * e.Gains[k])
 			}
 		}
 	}
 	return out
 }
 
-// sums describes the results of each score. The ensemble must not be normalised yet. It returns nil
+// Sums describes the results of each score. The ensemble must not be normalised yet. It returns nil
 // if the trees only approximate the model.
-func (e *ensemble) sums() []integral.Sum {
-	if e.additive != nil && e.additive.Error > 0 {
+func (e *Ensemble) Sums() []integral.Sum {
+	if e.Additive != nil && e.Additive.Error > 0 {
 		return nil
 	}
 
-	sums := make([]integral.Sum, len(e.offset))
+	sums := make([]integral.Sum, len(e.Offset))
 	for k := range sums {
-		sums[k].Add(e.offset[k])
-		for _, t := range e.trees {
+		sums[k].Add(e.Offset[k])
+		for _, t := range e.Trees {
 			var term []float64
-			for values := range t.leaves {
+			for values := range t.Leaves {
 				term = append(term, values[k])
 			}
 			sums[k].Add(term...)
@@ -318,31 +318,31 @@ func (e *ensemble) sums() []integral.Sum {
 	return sums
 }
 
-func (e *ensemble) countsWords(c *inputs.Client) bool {
-	for f := range e.reaches {
-		if c.Columns[f.column].Text {
+func (e *Ensemble) CountsWords(c *inputs.Client) bool {
+	for f := range e.Reaches {
+		if c.Columns[f.Column].Text {
 			return true
 		}
 	}
 	return false
 }
 
-// chooseReasonGain sets the gain of the leaves' effects. All groups share it, so that the module
+// ChooseReasonGain sets the gain of the leaves' effects. All groups share it, so that the module
 // does not show which of them matter most.
-func (e *ensemble) chooseReasonGain() {
-	groups := e.reasons.Count()
+func (e *Ensemble) ChooseReasonGain() {
+	groups := e.Reasons.Count()
 	bounds := make([]float64, 2*groups)
-	for _, t := range e.trees {
+	for _, t := range e.Trees {
 		largest := make([]float64, len(bounds))
 		for _, n := range t {
-			for g := 0; g < groups && n.values != nil; g++ {
-				largest[2*g] = max(largest[2*g], n.effects[g])
-				largest[2*g+1] = max(largest[2*g+1], -n.effects[g])
+			for g := 0; g < groups && n.Values != nil; g++ {
+				largest[2*g] = max(largest[2*g], n.Effects[g])
+				largest[2*g+1] = max(largest[2*g+1], -n.Effects[g])
 			}
 		}
 		num.AddScaled(bounds, 1, largest)
 	}
-	e.reasons.Gain = sealing.PublicGain(slices.Max(bounds))
+	e.Reasons.Gain = sealing.PublicGain(slices.Max(bounds))
 }
 
 // exporter is the producer of the files that Python's export writes. Their trees round a feature to

@@ -1,4 +1,4 @@
-package importer
+package ensemble
 
 import (
 	"fmt"
@@ -10,49 +10,49 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
-// rank makes the trees exact in the columns that have 64-bit thresholds.
+// Rank makes the trees exact in the columns that have 64-bit thresholds.
 //
 // The lines of a recipe that serve trees compare 32-bit floats, but its formulas compute with 64
 // bits. So the client counts how many of a column's thresholds lie below the number, and the trees
 // compare that rank: the number is above threshold i, counted from 0, exactly if its rank is above
 // i. A recipe holds far fewer than 2^24 thresholds, so a float32 represents every rank.
-func (e *ensemble) rank(c *inputs.Client) {
+func (e *Ensemble) Rank(c *inputs.Client) {
 	wide := make(map[int]bool)
-	for q := range e.branches {
-		wide[q.column] = wide[q.column] || q.exact != nil
+	for q := range e.Branches {
+		wide[q.Column] = wide[q.Column] || q.Exact != nil
 	}
-	for q := range e.branches {
-		if !wide[q.column] {
+	for q := range e.Branches {
+		if !wide[q.Column] {
 			continue
 		}
-		for _, t := range q.thresholds[len(q.exact):] { // other trees of the model have 32 bits
-			q.exact = append(q.exact, num.Widen(t))
+		for _, t := range q.Thresholds[len(q.Exact):] { // other trees of the model have 32 bits
+			q.Exact = append(q.Exact, num.Widen(t))
 		}
-		c.Columns[q.column].Cuts = append(c.Columns[q.column].Cuts, q.exact...)
+		c.Columns[q.Column].Cuts = append(c.Columns[q.Column].Cuts, q.Exact...)
 	}
 	for i := range c.Columns {
 		if col := &c.Columns[i]; wide[i] {
 			slices.Sort(col.Cuts)
-			col.Cuts, e.reaches[feature{column: i}] = slices.Compact(col.Cuts), false
+			col.Cuts, e.Reaches[Feature{Column: i}] = slices.Compact(col.Cuts), false
 		}
 	}
-	for q := range e.branches {
-		for k, t := range q.exact {
-			at, _ := slices.BinarySearch(c.Columns[q.column].Cuts, t)
-			q.thresholds[k] = float32(at)
+	for q := range e.Branches {
+		for k, t := range q.Exact {
+			at, _ := slices.BinarySearch(c.Columns[q.Column].Cuts, t)
+			q.Thresholds[k] = float32(at)
 		}
 	}
 }
 
-// narrow records that a grid of 32-bit floats replaces the 64-bit thresholds.
-func (e *ensemble) narrow() {
-	for q := range e.branches {
-		e.narrowed[q.column] = e.narrowed[q.column] || q.exact != nil
+// Narrow records that a grid of 32-bit floats replaces the 64-bit thresholds.
+func (e *Ensemble) Narrow() {
+	for q := range e.Branches {
+		e.narrowed[q.Column] = e.narrowed[q.Column] || q.Exact != nil
 	}
 }
 
-// roundingWarnings names the columns whose values are rounded together before trees test them.
-func (e *ensemble) roundingWarnings(t *inputs.Table) []string {
+// RoundingWarnings names the columns whose values are rounded together before trees test them.
+func (e *Ensemble) RoundingWarnings(t *inputs.Table) []string {
 	var names []string
 	for i, col := range t.Client.Columns {
 		read := []string{col.Name}
