@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/exact"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
@@ -87,7 +88,7 @@ func lowerTrees(ctx context.Context, job *draft.Job, e *ensemble.Ensemble) (*dra
 // docs/reference/sealed-trees.md compares the two.
 //
 // The grid is used at once if the options ask for one or name a parameter set other than that of
-// forests. Otherwise it is tried only after an [inexactError], and the draft then gets a
+// forests. Otherwise it is tried only after an [exact.UnfitError], and the draft then gets a
 // warning, so that an author never receives a grid unawares. If the grid refuses the model too,
 // the error describes the limit of the exact method, which is the default.
 func sealTrees(
@@ -97,8 +98,8 @@ func sealTrees(
 		return draftOnGrid(ctx, job, e)
 	}
 
-	d, note, err := sealExact(ctx, job, e)
-	limit, tooLarge := errors.AsType[inexactError](err)
+	d, note, err := exact.Seal(ctx, job, e)
+	limit, tooLarge := errors.AsType[exact.UnfitError](err)
 	if !tooLarge {
 		return d, note, err
 	}

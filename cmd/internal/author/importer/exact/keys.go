@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"context"
@@ -83,7 +83,7 @@ type keyTest struct {
 
 // chooseKeys gives each tested column a lattice that has its thresholds, and translates the
 // questions into functions of the columns.
-func (f *exactForest) chooseKeys(
+func (f *keyedForest) chooseKeys(
 	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table, known []int,
 ) error {
 	c, rows := t.Client, make([][]inputs.Cell, len(known))
@@ -240,7 +240,7 @@ func spanning(l recipe.Lattice, numbers []float64) recipe.Lattice {
 
 // lines returns the encode section of the recipe. It removes the formulas from the client that the
 // keys do not need, because those have trained parameters.
-func (f *exactForest) lines(c *inputs.Client) []recipe.Line {
+func (f *keyedForest) lines(c *inputs.Client) []recipe.Line {
 	var slots []inputs.Slot
 	for _, k := range f.columns {
 		slots = append(slots, inputs.Slot{Column: k.index})

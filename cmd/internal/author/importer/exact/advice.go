@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"context"
@@ -31,7 +31,7 @@ const (
 )
 
 // publication describes the thresholds that the forest's lists reveal.
-func (f *exactForest) publication() string {
+func (f *keyedForest) publication() string {
 	return "anyone with the module can read " + show.Count(f.published,
 		"threshold") + ", and those of " +
 		"XGBoost are training values that can identify training rows"
@@ -40,7 +40,7 @@ func (f *exactForest) publication() string {
 // advise adds the options that would make tables cheaper to the report of a forest, and the
 // cheapest remedy if it has no long block. base is the forest from which f was made.
 func (s *sealer) advise(
-	ctx context.Context, d *draft.Draft, e *ensemble.Ensemble, base, f *exactForest,
+	ctx context.Context, d *draft.Draft, e *ensemble.Ensemble, base, f *keyedForest,
 ) error {
 	if f.additive { // Its author cannot train other trees, and rounding would move the bands.
 		if d.Report.Long == nil {
@@ -50,7 +50,7 @@ func (s *sealer) advise(
 		return nil
 	}
 
-	withCuts := func(l listing) *exactForest {
+	withCuts := func(l listing) *keyedForest {
 		g := base.keyed(e, l, s.Judge.Labels == nil)
 		g.AnswerBits, g.Record = f.AnswerBits, f.Record
 		return g
@@ -90,7 +90,7 @@ func (s *sealer) advise(
 // cutOptions returns the options that would shorten the keys of f considerably. Trees with rounded
 // thresholds stand in for those of binned columns.
 func (s *sealer) cutOptions(
-	ctx context.Context, base, f *exactForest, withCuts func(listing) *exactForest,
+	ctx context.Context, base, f *keyedForest, withCuts func(listing) *keyedForest,
 ) (options []report.Option, _ error) {
 	const savedBitsMin, bins = 32, 64
 	for _, l := range []listing{{round: bins}, {round: advisedCuts}, {public: true}} {
@@ -145,14 +145,14 @@ func (s *sealer) priceOption(ctx context.Context, option *report.Option, f seali
 
 // shallowerSavesUpload reports whether trees of [shallowDepth] would leave enough levels to save a
 // quarter of a long block's ciphertexts.
-func (f *exactForest) shallowerSavesUpload() bool {
+func (f *keyedForest) shallowerSavesUpload() bool {
 	return f.Height() > shallowDepth &&
 		f.LongCiphertexts(shallowDepth) < f.LongCiphertexts(f.Height())/4*3
 }
 
 // longKeys returns a phrase for the columns whose keys have more than 16 bits, and their share of
 // the work of a long block. A comparison takes about as long as a leaf for every 8 bits of its key.
-func (f *exactForest) longKeys() (phrase string, share float64) {
+func (f *keyedForest) longKeys() (phrase string, share float64) {
 	var unrounded, wide []string
 	long, all := 0, 8*sealing.Leaves(f.Trees...)
 	for _, k := range f.columns {
@@ -186,7 +186,7 @@ func (k *keyColumn) isWhole() bool {
 }
 
 // fewerLeaves returns the settings that make a forest fast.
-func (f *exactForest) fewerLeaves() string {
+func (f *keyedForest) fewerLeaves() string {
 	trees := min(len(f.Trees)-1, fastLeaves/16)
 	return fmt.Sprintf("train at most %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
 		"in LightGBM, depth=%d in CatBoost), or raise min_samples_leaf; in a boosting machine, lower "+
@@ -195,7 +195,7 @@ func (f *exactForest) fewerLeaves() string {
 }
 
 // tooLarge returns the refusal of a forest of which only so many trees fit.
-func (f *exactForest) tooLarge(fitting int) inexactError {
+func (f *keyedForest) tooLarge(fitting int) UnfitError {
 	leaves := sealing.Leaves(f.Trees...)
 	p := spec.Problem{
 		What: fmt.Sprintf("%s with %d leaves on %s are too large to evaluate exactly",
@@ -214,11 +214,11 @@ func (f *exactForest) tooLarge(fitting int) inexactError {
 			Try:  shorterKeys + ", or " + p.Try,
 		}
 	}
-	return inexactError{p}
+	return UnfitError{p}
 }
 
 // costWarnings names the causes of slow long blocks and of slow single rows.
-func (f *exactForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
+func (f *keyedForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 	const slowInTable, slowAlone, largeRow = 100, 100_000, 100e3 // A step takes about 0.1 ms.
 	const effect = " make tables slow; "
 
@@ -226,7 +226,7 @@ func (f *exactForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 	leaves, slow := sealing.Leaves(f.Trees...), last.RowSteps() > slowInTable
 	large := last.Cost.InputBytes > largeRow*int64(last.Scheme.Rows())
 	switch columns, share := f.longKeys(); {
-	case !last.Face.IsLong(): // It gets the warning of [exactForest.noLongWarning].
+	case !last.Face.IsLong(): // It gets the warning of [keyedForest.noLongWarning].
 	case f.additive && (large || slow):
 		cause := fmt.Sprint(leaves, " leaves on ", keyBits(f.columns), " bits of keys")
 		warnings = append(warnings, cause+effect+smallerAdditive)
@@ -250,7 +250,7 @@ func (f *exactForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 }
 
 // slowRowCause names the part of the model that dominates the time of a single row.
-func (f *exactForest) slowRowCause() string {
+func (f *keyedForest) slowRowCause() string {
 	const manyColumns, manyLanes = 100, 64
 	var categorical []string
 	for i, c := range f.Shape.Columns {

@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"cmp"
@@ -12,8 +12,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
-// An exactForest holds trees over the keys of their columns.
-type exactForest struct {
+// An keyedForest holds trees over the keys of their columns.
+type keyedForest struct {
 	sealing.Forest
 
 	columns []*keyColumn
@@ -32,17 +32,17 @@ type exactForest struct {
 }
 
 // listed returns the columns with the lists that l asks for.
-func (f *exactForest) listed(l listing) (columns []*keyColumn) {
+func (f *keyedForest) listed(l listing) (columns []*keyColumn) {
 	for _, k := range f.columns {
 		columns = append(columns, k.listed(l))
 	}
 	return columns
 }
 
-// keyed returns a new forest with the columns of [exactForest.listed], the ensemble's trees over
+// keyed returns a new forest with the columns of [keyedForest.listed], the ensemble's trees over
 // their keys, and a measured shape.
-func (f *exactForest) keyed(e *ensemble.Ensemble, l listing, separate bool) *exactForest {
-	g := &exactForest{columns: f.listed(l), answers: f.answers, reasons: e.Reasons}
+func (f *keyedForest) keyed(e *ensemble.Ensemble, l listing, separate bool) *keyedForest {
+	g := &keyedForest{columns: f.listed(l), answers: f.answers, reasons: e.Reasons}
 	for _, k := range g.columns {
 		c := forest.Column{Bits: k.lattice.Bits, Lanes: forest.LanesMax}
 		if n := len(k.col.Values); n > 1 {
@@ -89,8 +89,8 @@ func byMagnitude(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)
 // second, and the first is recovered with the negated gain.
 //
 // The ensemble must be normalised, and is not modified. It must be the one that
-// [exactForest.chooseKeys] was given, since the answers are indexed by the addresses of questions.
-func (f *exactForest) convert(e *ensemble.Ensemble, separate bool) {
+// [keyedForest.chooseKeys] was given, since the answers are indexed by the addresses of questions.
+func (f *keyedForest) convert(e *ensemble.Ensemble, separate bool) {
 	n := len(e.Offset)
 	low, high := make([]float64, n), make([]float64, n)
 	f.mirrored = n == 2 && e.Gains[0] == e.Gains[1]

@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"context"
@@ -33,19 +33,19 @@ const additiveNote = "members compare encrypted digits with the model's own band
 // A sealer makes the exact Brain of a job.
 type sealer struct{ *draft.Job }
 
-// sealExact makes a sealed Brain of a normalised ensemble. It also returns a note that tells the
+// Seal makes a sealed Brain of a normalised ensemble. It also returns a note that tells the
 // author how the Brain's answers differ from the model's.
 //
-// The error is an [inexactError] if a grid may take the place of the exact method. The grid reuses
+// The error is an [UnfitError] if a grid may take the place of the exact method. The grid reuses
 // the ensemble and the job's client, so a failure leaves them as they were. In particular,
-// sealExact replaces the ensemble's offsets and gains only on success: they are written into the
+// Seal replaces the ensemble's offsets and gains only on success: they are written into the
 // recipe's decode section, where they would scale a grid's scores wrongly.
-func sealExact(
+func Seal(
 	ctx context.Context, job *draft.Job, e *ensemble.Ensemble,
 ) (*draft.Draft, string, error) {
 	s := &sealer{job}
 	d, err := s.sealExactly(ctx, e, job.Table)
-	if limit, ok := errors.AsType[inexactError](err); ok {
+	if limit, ok := errors.AsType[UnfitError](err); ok {
 		return nil, "", s.refusal(limit, e.Additive != nil)
 	}
 	if err != nil {
@@ -64,7 +64,7 @@ func sealExact(
 }
 
 // refusal returns the limit itself if a grid may be tried, and otherwise the final refusal.
-func (s *sealer) refusal(limit inexactError, additive bool) error {
+func (s *sealer) refusal(limit UnfitError, additive bool) error {
 	switch o := s.Options; {
 	case additive:
 		return spec.Problem{What: limit.What, Try: smallerAdditive}
@@ -76,8 +76,8 @@ func (s *sealer) refusal(limit inexactError, additive bool) error {
 	return limit
 }
 
-// inexactError is the refusal of trees that an exact Brain cannot hold, although a grid might.
-type inexactError struct{ spec.Problem }
+// UnfitError is the refusal of trees that an exact Brain cannot hold, although a grid might.
+type UnfitError struct{ spec.Problem }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
 func (s *sealer) sealExactly(
@@ -85,25 +85,25 @@ func (s *sealer) sealExactly(
 ) (*draft.Draft, error) {
 	switch {
 	case e.CountsWords(t.Client):
-		return nil, inexactError{spec.Problem{
+		return nil, UnfitError{spec.Problem{
 			What: "the trees split on counted words",
 			Try:  "use a linear model",
 		}}
 	case e.Depth > forest.HeightMax:
 		return nil, tooHigh(e.Depth)
 	case len(e.Offset) > forest.ScoresMax:
-		return nil, inexactError{spec.Problem{
+		return nil, UnfitError{spec.Problem{
 			What: fmt.Sprintf("the model has %d scores, more than %d", len(e.Offset), forest.ScoresMax),
 			Try:  "merge rare classes, or train several models",
 		}}
 	}
 	s.Options.Progress("choosing the keys of the columns")
-	base := new(exactForest)
+	base := new(keyedForest)
 	if err := base.chooseKeys(ctx, e, t, s.Known); err != nil {
 		return nil, err
 	}
 	if len(base.columns) > forest.ColumnsMax {
-		return nil, inexactError{spec.Problem{
+		return nil, UnfitError{spec.Problem{
 			What: fmt.Sprintf("the trees test %d columns, more than %d", len(base.columns),
 				forest.ColumnsMax),
 			Try: "train on fewer columns",
@@ -134,8 +134,8 @@ func (s *sealer) sealExactly(
 	return d, err
 }
 
-func tooHigh(depth int) inexactError {
-	return inexactError{spec.Problem{
+func tooHigh(depth int) UnfitError {
+	return UnfitError{spec.Problem{
 		What: fmt.Sprintf("the trees have depth %d, which is too deep to compare their columns exactly",
 			depth),
 		Try: "train them with max_depth=30",

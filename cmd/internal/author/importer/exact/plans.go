@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"cmp"
@@ -61,8 +61,8 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft.Draft, error
 }
 
 // choosePlans completes the forest's settings, and returns previews of its Plans. If it has none,
-// the error is an [inexactError].
-func (s *sealer) choosePlans(ctx context.Context, f *exactForest) ([]*sealing.Plan, error) {
+// the error is an [UnfitError].
+func (s *sealer) choosePlans(ctx context.Context, f *keyedForest) ([]*sealing.Plan, error) {
 	f.AnswerBits, f.SmallBlock = s.Options.AnswerBits, s.Options.SmallBlock || s.Options.Retry
 	f.Record = func(variant sealing.Forest) (b sealing.Brain, err error) {
 		d, err := s.forestDraft(variant, f.reasons.Count())
@@ -116,14 +116,14 @@ func (s *sealer) scoreError() float64 {
 
 // draftForest makes all files of the Brain.
 func (s *sealer) draftForest(
-	ctx context.Context, f *exactForest, t *inputs.Table,
+	ctx context.Context, f *keyedForest, t *inputs.Table,
 ) (*draft.Draft, error) {
 	// The lines are made with a copy of the client, which a grid still needs if the Plans fail.
 	client := *t.Client
 	client.Columns = slices.Clone(client.Columns)
 	lines := f.lines(&client)
 	if inputs.RecipeBytes(lines) > recipe.BytesMax-inputs.RestBytes {
-		return nil, inexactError{spec.Problem{
+		return nil, UnfitError{spec.Problem{
 			What: "the categories and cuts do not fit into a module",
 			Try:  "merge rare categories before training, or use fewer bins or cuts",
 		}}
@@ -172,7 +172,7 @@ func (s *sealer) forestCosts(p *sealing.Plan) (*spec.Costs, error) {
 }
 
 // describeForest adds the description of the seal to the report of a draft that has its Plans.
-func (s *sealer) describeForest(d *draft.Draft, f *exactForest, c *inputs.Client) {
+func (s *sealer) describeForest(d *draft.Draft, f *keyedForest, c *inputs.Client) {
 	r := d.NewSealed(c, f.AnswerBits)
 	r.Numbers, r.Rounding = f.Shape.Scores, slices.Max(f.gains)*d.StatedError
 	r.Exact, r.Linear = !f.Shape.Approximate, f.Shape.Copies > 0

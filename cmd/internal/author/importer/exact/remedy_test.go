@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"strings"
@@ -57,7 +57,7 @@ func TestRemedy(t *testing.T) {
 			t.Fatalf("got %+v, %v; want %+v", got, err, tt.want)
 		}
 
-		f := exactForest{Forest: wide}
+		f := keyedForest{Forest: wide}
 		if text := f.noLongWarning(got); !strings.Contains(text, tt.text) {
 			t.Errorf("got %q, want %q", text, tt.text)
 		}
@@ -68,7 +68,7 @@ func TestWholeNumbersAreNotUnrounded(t *testing.T) {
 	keyed := func(name string, l recipe.Lattice, values ...float64) *keyColumn {
 		return &keyColumn{col: &inputs.Column{Name: name}, lattice: l, values: values, cuts: values}
 	}
-	f := exactForest{columns: []*keyColumn{
+	f := keyedForest{columns: []*keyColumn{
 		keyed("ratio", recipe.Lattice{Bits: 64}, 0.3),
 		keyed("debt", recipe.Lattice{Bits: 20, Per: 2}, 30000),
 		keyed("assets", recipe.Lattice{Bits: 32}, 1e9),

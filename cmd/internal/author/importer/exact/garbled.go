@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"errors"
@@ -16,7 +16,7 @@ import (
 
 // checkGarbledSize refuses a forest whose garbled answers would be too large. It tries each remedy
 // before it recommends it. base is the forest from which f was made.
-func (s *sealer) checkGarbledSize(e *ensemble.Ensemble, base, f *exactForest) error {
+func (s *sealer) checkGarbledSize(e *ensemble.Ensemble, base, f *keyedForest) error {
 	check := func(trees sealing.Forest) error {
 		trees.AnswerBits = s.Options.AnswerBits
 		_, err := trees.Garble(nil)
@@ -56,7 +56,7 @@ func (s *sealer) checkGarbledSize(e *ensemble.Ensemble, base, f *exactForest) er
 }
 
 // garbling describes the garbled rows of a finished forest. single is the face of its first Plan.
-func (f *exactForest) garbling(single *face.Face, allowed bool) *sealing.Garbling {
+func (f *keyedForest) garbling(single *face.Face, allowed bool) *sealing.Garbling {
 	garbled, err := f.Garble(nil)
 	if err != nil {
 		return &sealing.Garbling{Problem: err.Error()}

@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"strings"
@@ -14,7 +14,7 @@ func TestSlowRowCause(t *testing.T) {
 	} {
 		o := foresttest.Options{Trees: 2, Leaves: 2, Scores: 1, Height: 1, Bits: []int{8}}
 		o.Columns = tt.columns
-		random, f := foresttest.New(o, 1), new(exactForest)
+		random, f := foresttest.New(o, 1), new(keyedForest)
 		f.Trees, f.Shape = random.Trees, *random.Shape
 		for range tt.columns {
 			f.columns = append(f.columns, &keyColumn{col: &inputs.Column{Name: "age"}})

@@ -1,4 +1,4 @@
-package importer
+package exact
 
 import (
 	"fmt"
@@ -48,7 +48,7 @@ func findRemedy(f, rounded sealing.Forest) (*report.Remedy, error) {
 }
 
 // noLongWarning tells the author why the forest has no long block, and how to get one.
-func (f *exactForest) noLongWarning(r *report.Remedy) string {
+func (f *keyedForest) noLongWarning(r *report.Remedy) string {
 	cause := fmt.Sprintf("%d leaves on %s", sealing.Leaves(f.Trees...),
 		show.Count(len(f.columns), "column"))
 	if columns, share := f.longKeys(); share > 0.5 {
