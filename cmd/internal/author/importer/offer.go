@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/network"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
@@ -47,16 +48,16 @@ func bootstrapOffer(ctx context.Context, v *split.View, t *inputs.Table, o spec.
 	if o.Bootstrap = true; o.CheckBootstrap() != nil {
 		return ""
 	}
-	offer, budget := "pass --bootstrap", offerBudget()
+	offer, budget := "pass --bootstrap", network.OfferBudget()
 	if omit != nil {
 		// Only check the operators: the view may have lost its max pooling.
-		offer, budget = offer+" without "+strings.Join(omit, " and "), deepBudget{}
+		offer, budget = offer+" without "+strings.Join(omit, " and "), network.Budget{}
 	}
 	progress := o.Progress
 	o.Progress = func(text string) { progress("estimating the cost of bootstrapping: " + text) }
-	d, err := lowerDeep(ctx, v, t, o, budget)
+	d, err := network.Bootstrapped(ctx, v, t, o, budget)
 	switch {
-	case errors.Is(err, errBudget):
+	case errors.Is(err, network.ErrBudget):
 		return offer + ", which is much slower and has no proof. Its cost has not been estimated, " +
 			"and its accuracy has not been tested"
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/ensemble"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/exact"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/network"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
@@ -18,7 +19,7 @@ func lowerGraph(
 	ctx context.Context, v *split.View, t *inputs.Table, o spec.Options,
 ) (*draft.Draft, error) {
 	if o.Bootstrap {
-		d, err := lowerDeep(ctx, v, t, o, importBudget())
+		d, err := network.Bootstrapped(ctx, v, t, o, network.ImportBudget())
 		v.Bootstrapped = err == nil
 		return d, err
 	}
@@ -44,7 +45,7 @@ func lowerGraph(
 	}
 
 	if !v.HasTrees() {
-		return draftLevelled(ctx, job, v)
+		return network.Levelled(ctx, job, v)
 	}
 	o.Progress("reading the trees")
 	e, err := ensemble.Read(ctx, v, t.Client)
@@ -61,7 +62,7 @@ func lowerTrees(ctx context.Context, job *draft.Job, e *ensemble.Ensemble) (*dra
 		return nil, err
 	}
 
-	method := draftPublicTrees
+	method := network.PublicTrees
 	if job.Options.Sealed {
 		method = sealTrees
 	}
@@ -95,7 +96,7 @@ func sealTrees(
 	ctx context.Context, job *draft.Job, e *ensemble.Ensemble,
 ) (*draft.Draft, string, error) {
 	if job.Options.WantsGrid() {
-		return draftOnGrid(ctx, job, e)
+		return network.TreesOnGrid(ctx, job, e)
 	}
 
 	d, note, err := exact.Seal(ctx, job, e)
@@ -104,7 +105,7 @@ func sealTrees(
 		return d, note, err
 	}
 
-	d, note, err = draftOnGrid(ctx, job, e)
+	d, note, err = network.TreesOnGrid(ctx, job, e)
 	if errors.Is(err, spec.ErrModel) {
 		return nil, "", spec.Problem{What: limit.What, Try: limit.Try + spec.OrPublic}
 	}
