@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/terms"
 )
 
 // Import converts a trained model into a Brain. It writes a directory that people can read and
@@ -77,7 +78,7 @@ func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft.Draft,
 	if err != nil {
 		return nil, err
 	}
-	converted, err := convertAdditive(m, o)
+	converted, err := terms.Convert(m, o)
 	if err != nil {
 		return nil, err
 	}
@@ -86,11 +87,11 @@ func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft.Draft,
 	if err != nil {
 		return nil, err
 	}
-	converted.describe(d)
+	converted.Describe(d)
 
 	err = examine.Run(ctx, d)
 	if missed, ok := errors.AsType[*judge.LimitError](err); ok {
-		return nil, converted.imprecise(missed)
+		return nil, converted.Imprecise(missed)
 	}
 	return d, err
 }

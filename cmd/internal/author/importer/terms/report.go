@@ -1,4 +1,4 @@
-package importer
+package terms
 
 import (
 	"fmt"
@@ -13,8 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
-// describe adds the facts about the additive model to the report of its draft.
-func (a *additiveImport) describe(d *draft.Draft) {
+// Describe adds the facts about the additive model to the report of its draft.
+func (a *Conversion) Describe(d *draft.Draft) {
 	f := a.forest
 	r := &report.Additive{
 		Source: f.Source, Parameters: f.Parameters, Verified: len(f.Checks),
@@ -65,7 +65,7 @@ func acceptedText(f *additive.Field) string {
 
 // summary returns the default description of the Brain. A client quotes it when the recipe refuses
 // a number, so it names the columns that take only whole steps.
-func (a *additiveImport) summary() string {
+func (a *Conversion) summary() string {
 	text := a.Table.Client.Summary(a.options.Name)
 	for _, field := range inputs.AskedFields(a.model) {
 		f := &a.model.Fields[field]

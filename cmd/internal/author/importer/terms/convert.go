@@ -1,4 +1,4 @@
-package importer
+package terms
 
 import (
 	"cmp"
@@ -19,9 +19,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// An additiveImport converts an additive model. It takes the place of the stages that analyse an
+// An Conversion converts an additive model. It takes the place of the stages that analyse an
 // ONNX graph, and shares those from the ensemble on.
-type additiveImport struct {
+type Conversion struct {
 	// Job is the job for a method of trees, and Ensemble has the model's terms as trees.
 	Job      *draft.Job
 	Ensemble *ensemble.Ensemble
@@ -32,10 +32,10 @@ type additiveImport struct {
 	options spec.Options
 }
 
-// convertAdditive checks an additive model, reads or generates its rows, and converts its terms to
+// Convert checks an additive model, reads or generates its rows, and converts its terms to
 // trees. It narrows the model to the rows that it answers.
-func convertAdditive(m *additive.Model, o spec.Options) (*additiveImport, error) {
-	if err := checkAdditiveOptions(o, m); err != nil {
+func Convert(m *additive.Model, o spec.Options) (*Conversion, error) {
+	if err := checkOptions(o, m); err != nil {
 		return nil, err
 	}
 	if err := m.Verify(); err != nil {
@@ -44,11 +44,11 @@ func convertAdditive(m *additive.Model, o spec.Options) (*additiveImport, error)
 			Try:  "if those rows are right, the import has misread a term; simplify it, or use a table of bins",
 		}
 	}
-	if err := narrowAdditive(m, o.Ranges); err != nil {
+	if err := narrow(m, o.Ranges); err != nil {
 		return nil, err
 	}
 
-	a := &additiveImport{model: m, options: o}
+	a := &Conversion{model: m, options: o}
 	if err := a.readRows(); err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func convertAdditive(m *additive.Model, o spec.Options) (*additiveImport, error)
 		}
 	}
 
-	a.Ensemble = a.ensemble()
+	a.Ensemble = a.trees()
 	if len(a.Ensemble.Reaches) == 0 {
 		return nil, spec.Problem{
 			What: "the model gives every row the same result",
@@ -72,8 +72,8 @@ func convertAdditive(m *additive.Model, o spec.Options) (*additiveImport, error)
 	return a, nil
 }
 
-// checkAdditiveOptions refuses the options that do not suit an additive model.
-func checkAdditiveOptions(o spec.Options, m *additive.Model) error {
+// checkOptions refuses the options that do not suit an additive model.
+func checkOptions(o spec.Options, m *additive.Model) error {
 	used := m.Used()
 	var products []string
 	for i, f := range m.Fields {
@@ -117,8 +117,8 @@ func checkAdditiveOptions(o spec.Options, m *additive.Model) error {
 	return o.CheckReasons(true)
 }
 
-// narrowAdditive restricts a model to the ranges of the options, and to the rows that it answers.
-func narrowAdditive(m *additive.Model, ranges map[string][2]float64) error {
+// narrow restricts a model to the ranges of the options, and to the rows that it answers.
+func narrow(m *additive.Model, ranges map[string][2]float64) error {
 	for _, name := range slices.Sorted(maps.Keys(ranges)) {
 		field := slices.IndexFunc(m.Fields, func(f additive.Field) bool {
 			return f.Categories == nil && inputs.SamePlain(name, f.Name)
@@ -148,7 +148,7 @@ func narrowAdditive(m *additive.Model, ranges map[string][2]float64) error {
 }
 
 // lower converts the model to a forest, with ranges around some rows.
-func (a *additiveImport) lower(rows [][]float64) error {
+func (a *Conversion) lower(rows [][]float64) error {
 	var err error
 	a.forest, err = a.model.Lower(rows)
 	if unbounded, ok := errors.AsType[*additive.RangeError](err); ok {
@@ -165,7 +165,7 @@ func (a *additiveImport) lower(rows [][]float64) error {
 }
 
 // knownRows returns the rows that are not held out.
-func (a *additiveImport) knownRows() (rows [][]float64) {
+func (a *Conversion) knownRows() (rows [][]float64) {
 	for _, at := range inputs.HoldOut(len(a.Values)).Known {
 		rows = append(rows, a.Values[at])
 	}
@@ -173,7 +173,7 @@ func (a *additiveImport) knownRows() (rows [][]float64) {
 }
 
 // evaluate returns a view with the model's own answers to the rows, and a graph without nodes.
-func (a *additiveImport) evaluate() *split.View {
+func (a *Conversion) evaluate() *split.View {
 	m := a.model
 	scores := &onnx.Tensor{Shape: []int{len(a.Values), len(m.Intercepts)}}
 	numbers := num.Grid{Rows: len(a.Values), Cols: max(1, len(m.Labels))}
@@ -193,7 +193,7 @@ func (a *additiveImport) evaluate() *split.View {
 }
 
 // prepareJob sets the job, and gives the ensemble the model's reason codes.
-func (a *additiveImport) prepareJob(v *split.View) error {
+func (a *Conversion) prepareJob(v *split.View) error {
 	o, t := a.options, a.Table
 	if at := slices.IndexFunc(v.File.Numbers.Values, func(x float64) bool {
 		return !num.Finite(x)
@@ -228,8 +228,8 @@ func (a *additiveImport) prepareJob(v *split.View) error {
 	return nil
 }
 
-// imprecise returns the refusal of a Brain that misses the limits on its errors.
-func (a *additiveImport) imprecise(missed *judge.LimitError) error {
+// Imprecise returns the refusal of a Brain that misses the limits on its errors.
+func (a *Conversion) Imprecise(missed *judge.LimitError) error {
 	fix := "the error grows with the range of all possible scores, so cap extreme values"
 	if wide := slices.Concat(a.forest.Lines, a.forest.Curves); wide != nil {
 		fix += ", narrow " + show.List(num.Distinct(wide)) + " with --range"

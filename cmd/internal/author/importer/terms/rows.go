@@ -1,4 +1,4 @@
-package importer
+package terms
 
 import (
 	"encoding/json"
@@ -14,7 +14,7 @@ const generatedRows = 600
 
 // readRows reads the table of the options. Without one, it lowers the model and generates rows at
 // the ends of its bands.
-func (a *additiveImport) readRows() (err error) {
+func (a *Conversion) readRows() (err error) {
 	var raw []byte
 	if a.options.Data != "" {
 		raw, err = spec.ReadFile(a.options.Data, spec.TableBytesMax)
@@ -31,7 +31,7 @@ func (a *additiveImport) readRows() (err error) {
 }
 
 // generateRows returns a table in JSON.
-func (a *additiveImport) generateRows() ([]byte, error) {
+func (a *Conversion) generateRows() ([]byte, error) {
 	var tested [][]float64
 	for _, c := range a.model.Checks {
 		tested = append(tested, c.Row)

@@ -1,4 +1,4 @@
-package importer
+package terms
 
 import (
 	"fmt"
@@ -20,7 +20,7 @@ import (
 
 // A translation builds the ensemble of an additive model's forest.
 type translation struct {
-	*additiveImport
+	*Conversion
 	inputs.Algebra
 
 	ensemble *ensemble.Ensemble
@@ -32,13 +32,13 @@ type translation struct {
 	covers map[*additive.Node]float64
 }
 
-// ensemble returns the trees of the forest, and adds the columns that clients compute for them.
-func (a *additiveImport) ensemble() *ensemble.Ensemble {
+// trees returns the trees of the forest, and adds the columns that clients compute for them.
+func (a *Conversion) trees() *ensemble.Ensemble {
 	f := a.forest
 	e := ensemble.New(f.Intercepts)
 	e.Additive = f
 	tr := &translation{
-		additiveImport: a, Algebra: inputs.NewAlgebra(), ensemble: e,
+		Conversion: a, Algebra: inputs.NewAlgebra(), ensemble: e,
 		tested: make(map[int]int), formulas: make(map[*additive.Formula]*inputs.Formula),
 	}
 
@@ -223,13 +223,13 @@ func limitsOf(f *additive.Field) *about.Range {
 }
 
 // givesCodes reports whether the Brain answers with the model's own reason codes.
-func (a *additiveImport) givesCodes() bool {
+func (a *Conversion) givesCodes() bool {
 	o := a.options
 	return a.model.Reasons != nil && o.Sealed && o.Reasons == nil && !o.NoReasonCodes
 }
 
 // addReasonCodes describes the effects that the ensemble's leaves have for the model's own codes.
-func (a *additiveImport) addReasonCodes(e *ensemble.Ensemble, target string) error {
+func (a *Conversion) addReasonCodes(e *ensemble.Ensemble, target string) error {
 	const others = "group the columns with --reason instead, or pass --no-reason-codes"
 
 	codes := a.model.Reasons
