@@ -34,13 +34,13 @@ func (f Format) advise(
 	if o.RoundCuts != 0 && final != nil && final.Sealed.Moved > 0 {
 		return spec.Problem{
 			What: "with rounded thresholds, " + missed.What,
-			Try: "raise or omit --round-cuts, bin the columns " +
-				"before training, or accept that with " + accepting(o, final).LimitFlags(o),
+			Try: "raise or omit --round-cuts, bin the columns before training, or accept that with " +
+				accepting(o, final).LimitFlags(o),
 		}
 	}
 	if o.Sealed {
-		if missed.What = "as a sealed Brain, " + missed.What; missed.Share < judge.AnotherModel ||
-			missed.Slow {
+		missed.What = "as a sealed Brain, " + missed.What
+		if missed.Share < judge.AnotherModel || missed.Slow {
 			return spec.Problem{What: missed.What, Try: sealedAdvice}
 		}
 		finer := o

@@ -52,8 +52,8 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 
 // UpperEnds returns the upper end of each column's range.
 func UpperEnds(model, table []byte) (ends []float64) {
-	for _, col := range Must(inputs.ReadTable(table, Must(onnx.Read(model)),
-		spec.Options{})).Client.Columns {
+	t := Must(inputs.ReadTable(table, Must(onnx.Read(model)), spec.Options{}))
+	for _, col := range t.Client.Columns {
 		ends = append(ends, col.High)
 	}
 	return ends

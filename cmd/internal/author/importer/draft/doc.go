@@ -8,7 +8,7 @@
 // The files, in reading order:
 //
 //   - job.go begins a draft and its manifest, and draft.go writes and builds it;
-//   - scores.go decodes and reports the node's results, and integers.go rounds those that are exact;
+//   - scores.go decodes and reports the node's results, and integers.go rounds the integral ones;
 //   - deploy.go chooses a budget of keys and a precision, for which program.go compiles the recipe;
 //   - sealed.go seals a draft, sealed_block.go adds its Plan for a block of rows, and
 //     sealed_costs.go and sealed_stated.go report its costs and its stated errors;

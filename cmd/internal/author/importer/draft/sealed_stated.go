@@ -53,8 +53,8 @@ func (d *Draft) stateErrors(results []map[string][]float64) error {
 
 	r := d.Report
 	for _, name := range slices.Sorted(maps.Keys(errs)) {
-		bound, median := judge.Summarise(name, errs[name], 0), judge.Summarise(name, sizes[name],
-			0).Typical
+		bound := judge.Summarise(name, errs[name], 0)
+		median := judge.Summarise(name, sizes[name], 0).Typical
 		r.Sealed.StatedError = max(r.Sealed.StatedError, bound.Largest)
 		if d.StatedError > 0 && r.Regression && bound.Typical > largeShare*median {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("the stated error of %s is typically %s, but its "+

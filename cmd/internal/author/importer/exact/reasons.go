@@ -132,8 +132,8 @@ func groupColumns(
 	}
 	if f.Groups = len(r.Groups); f.Groups+len(e.Offset) > forest.ScoresMax {
 		return spec.Problem{
-			What: fmt.Sprintf("there are %d reasons, counting each column without one (%s)", f.Groups,
-				show.List(r.Groups)),
+			What: fmt.Sprintf("there are %d reasons, counting each column without one (%s)",
+				f.Groups, show.List(r.Groups)),
 			Try: fmt.Sprintf("put the columns into at most %d groups", forest.ScoresMax-len(e.Offset)),
 		}
 	}

@@ -104,8 +104,8 @@ func (s *sealer) sealExactly(
 	}
 	if len(base.columns) > forest.ColumnsMax {
 		return nil, UnfitError{spec.Problem{
-			What: fmt.Sprintf("the trees test %d columns, more than %d", len(base.columns),
-				forest.ColumnsMax),
+			What: fmt.Sprintf("the trees test %d columns, more than %d",
+				len(base.columns), forest.ColumnsMax),
 			Try: "train on fewer columns",
 		}}
 	}

@@ -71,8 +71,7 @@ func Run(ctx context.Context, d *draft.Draft) error {
 		first := held[slices.IndexFunc(held, func(a judge.Reply) bool { return a.Refused != nil })]
 		return spec.Problem{
 			What: fmt.Sprintf("clients would refuse %d of %d held-out rows, the first because: %v",
-				r.Refused,
-				r.HeldOut, first.Refused),
+				r.Refused, r.HeldOut, first.Refused),
 			Try: "provide more rows, so that the Brain's ranges cover the data",
 		}
 	}

@@ -233,9 +233,8 @@ func (a *AdditiveTable) dropUndefined() error {
 
 	if len(t.Rows) < RowsMin {
 		return spec.Problem{
-			What: fmt.Sprintf("the model is defined for only %d of %d rows, and not for %s", len(t.Rows),
-				all,
-				first),
+			What: fmt.Sprintf("the model is defined for only %d of %d rows, and not for %s",
+				len(t.Rows), all, first),
 			Try: "use the units and the categories of the model",
 		}
 	}

@@ -172,8 +172,8 @@ func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
 			names = append(names, found[0])
 		case len(found) > 1:
 			return nil, spec.Problem{
-				What: fmt.Sprintf("the columns %q and %q both match the model's input %q", found[0], found[1],
-					in.Name),
+				What: fmt.Sprintf("the columns %q and %q both match the model's input %q",
+					found[0], found[1], in.Name),
 				Try: "list the feature columns in the model's order with --columns",
 			}
 		case len(m.Inputs) == 1:

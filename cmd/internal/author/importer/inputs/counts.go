@@ -148,8 +148,8 @@ func (w *Words) weigh(m *onnx.Model, to string) error {
 	for i := range n {
 		counts.Row(0)[i], counts.Row(1)[i] = 1, float64(i+2)
 	}
-	values, err := m.Run(map[string]*onnx.Tensor{from: {Shape: []int{3, n}, Values: counts.Values}},
-		to)
+	given := map[string]*onnx.Tensor{from: {Shape: []int{3, n}, Values: counts.Values}}
+	values, err := m.Run(given, to)
 	if err != nil {
 		return err
 	}

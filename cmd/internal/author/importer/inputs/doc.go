@@ -17,7 +17,7 @@
 //     share its workbook and its options with the rows;
 //   - categories.go, vocabulary.go, missing.go and ranges.go decide which requests are answered;
 //   - formula.go has the formulas that a client can compute, and engineered.go parses the author's;
-//   - trace*.go turn the steps before the first weights into formulas, and front.go cuts those steps
+//   - trace*.go turn the steps before the first weights into formulas, and front.go cuts them
 //     from the graph; words.go, tokens.go, stop_words.go and counts.go do the same for text;
 //   - secrets.go finds the formulas with trained parameters, and function.go lets a method compute
 //     them on the node instead;

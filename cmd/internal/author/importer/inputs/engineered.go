@@ -223,8 +223,8 @@ func (t *Table) engineer() error {
 			}
 			if e.inexact = true; !(math.Abs(got-want) <= tolerance*max(math.Abs(want), tolerance)) {
 				return spec.Problem{
-					What: fmt.Sprintf("the formula %q gives %v in row %d, but the column has %v", e.text, got,
-						t.Places[r]+1, want),
+					What: fmt.Sprintf("the formula %q gives %v in row %d, but the column has %v",
+						e.text, got, t.Places[r]+1, want),
 					Try: "write the formula of training, with its special cases, as in where(b == 0, nan, a / b)",
 				}
 			}

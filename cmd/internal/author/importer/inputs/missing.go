@@ -139,8 +139,7 @@ func (t *Table) dropUnanswered() error {
 		}
 		p := spec.Problem{
 			What: fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values",
-				col.Name,
-				before-len(t.Rows)),
+				col.Name, before-len(t.Rows)),
 			Try: "fill in the cells, or train the model with a SimpleImputer",
 		}
 		if col.Formula != nil {

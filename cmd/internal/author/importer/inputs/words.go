@@ -157,8 +157,8 @@ const SmallerVocabulary = "use a smaller vocabulary, such as TfidfVectorizer(max
 func (w *Words) matchVocabulary() error {
 	if size := len(strings.Join(w.Terms, `" "`)); size > recipe.BytesMax {
 		return spec.Problem{
-			What: fmt.Sprintf("the vocabulary of %q takes %d KB; the limit is %d KB", w.field, size>>10,
-				recipe.BytesMax>>10),
+			What: fmt.Sprintf("the vocabulary of %q takes %d KB; the limit is %d KB",
+				w.field, size>>10, recipe.BytesMax>>10),
 			Try: SmallerVocabulary,
 		}
 	}

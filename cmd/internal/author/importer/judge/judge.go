@@ -210,8 +210,8 @@ func (j *Judge) name(v *split.View, t *inputs.Table, given []string) error {
 	}
 	if len(j.Labels) != classes || len(num.Distinct(j.Labels)) != classes {
 		return spec.Problem{
-			What: fmt.Sprintf("the model has %d classes, but the labels are %s", classes,
-				show.List(j.Labels)),
+			What: fmt.Sprintf("the model has %d classes, but the labels are %s",
+				classes, show.List(j.Labels)),
 			Try: fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
 		}
 	}
@@ -276,8 +276,8 @@ func (j *Judge) findTruth(t *inputs.Table) (err error) {
 		return nil
 	}
 	p := spec.Problem{
-		What: fmt.Sprintf("column %q contains %s, but the model predicts %s", t.Labels[0],
-			show.List(num.Distinct(texts)), show.List(j.Labels)),
+		What: fmt.Sprintf("column %q contains %s, but the model predicts %s",
+			t.Labels[0], show.List(num.Distinct(texts)), show.List(j.Labels)),
 		Try: "write the correct labels as the model does, or name their column with --label",
 	}
 	if integers(j.Labels) && len(num.Distinct(texts)) <= len(j.Labels) {

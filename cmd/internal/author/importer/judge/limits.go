@@ -43,8 +43,8 @@ func (j *Judge) setLimits(agree, maxError float64, known []int) {
 
 		// A number that is nearly 0 in all known rows says nothing about the model's scale.
 		floor := num.Tolerance * min(1, num.MaxAbs(j.Original.Values))
-		j.limits[c] = num.RoundUp(cmp.Or(max(limit, Float32Error*num.MaxAbs(values), floor),
-			num.Tolerance))
+		limit = max(limit, Float32Error*num.MaxAbs(values), floor)
+		j.limits[c] = num.RoundUp(cmp.Or(limit, num.Tolerance))
 	}
 }
 

@@ -87,8 +87,8 @@ func (j *Judge) referToColumns(t *inputs.Table, file Reference) (Reference, erro
 			first = 1
 		} else if _, err := ingest.Number(t.Original[at][0], '.'); err != nil || !complete(len(names)) {
 			return r, spec.Problem{
-				What: fmt.Sprintf("column %q contains %.80q, but the model predicts %s", names[0],
-					t.Original[at][0], show.List(j.Labels)),
+				What: fmt.Sprintf("column %q contains %.80q, but the model predicts %s",
+					names[0], t.Original[at][0], show.List(j.Labels)),
 				Try: "write the trained model's labels as the model names them",
 			}
 		}

@@ -163,8 +163,8 @@ func (l *deepLayer) approximate(g num.Grid, degree int) error {
 	}
 	if l.series, l.worst = s.lowestSeries(degree, f.power == 1); !(l.worst <= seriesErrorMax) {
 		p := spec.Problem{
-			What: fmt.Sprintf("no polynomial approximates the activation %.80q from %.3g to %.3g", l.Name,
-				points[0], points[len(points)-1]),
+			What: fmt.Sprintf("no polynomial approximates the activation %.80q from %.3g to %.3g",
+				l.Name, points[0], points[len(points)-1]),
 			Try: "use a continuous activation, and normalise its inputs",
 		}
 		if degree != 0 {

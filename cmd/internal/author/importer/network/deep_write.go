@@ -47,8 +47,7 @@ func (w *writer) checkModel() error {
 	}
 	return spec.Problem{
 		What: fmt.Sprintf("the packed weights exceed the limits of %s and %d tensors",
-			show.Bytes(abi.ModelBytesMax),
-			abi.TensorsMax),
+			show.Bytes(abi.ModelBytesMax), abi.TensorsMax),
 		Try: smallerNetwork,
 	}
 }

@@ -68,8 +68,8 @@ func newAxis(t *inputs.Table, known []int, at int) *axis {
 // isolate gives numbers a cell of their own, unless they are categories.
 func (a *axis) isolate(numbers ...float64) {
 	for _, v := range numbers {
-		if num.Finite(v) && !slices.Contains(a.col.Codes, v) && !slices.Contains(a.sentinels,
-			float32(v)) {
+		if num.Finite(v) && !slices.Contains(a.col.Codes, v) &&
+			!slices.Contains(a.sentinels, float32(v)) {
 			a.sentinels = append(a.sentinels, float32(v))
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
-// A sealed Brain with a grid finds leaves as forest.go describes, but on the cells of public grids.
+// A sealed Brain with a grid finds leaves as trees_layers.go describes, but on the cells of public grids.
 // All questions about one column on the path to a leaf make one condition, so the degree of the
 // polynomial is the number of columns on a path, and not its length.
 
@@ -321,7 +321,8 @@ func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
 // layers returns layers that each find as many leaves as one line of a recipe has room for, and the
 // layer that adds up their values. Matrices written as diagonals would show the splits.
 func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer) {
-	if perUnit(num.Period(depth)) { // Such polynomials save a level, and let the compiler pack matrices.
+	// Such polynomials save a level, and let the compiler pack matrices.
+	if perUnit(num.Period(depth)) {
 		depth = num.Period(depth)
 	}
 	step, indicator := 2*inside/float64(depth), leafIndicator(depth)

@@ -50,8 +50,8 @@ func newWalk(ctx context.Context, e *ensemble.Ensemble, c *inputs.Client) (*walk
 		for _, n := range t {
 			if n.Values == nil {
 				if _, known := numbers[n.Feature]; !known {
-					numbers[n.Feature], w.features = len(w.features),
-						append(w.features, featureLine(n.Question.Feature, c))
+					numbers[n.Feature] = len(w.features)
+					w.features = append(w.features, featureLine(n.Feature, c))
 				}
 				line.AddBranch(numbers[n.Feature], n.Thresholds, n.Missing)
 				continue

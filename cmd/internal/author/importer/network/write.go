@@ -60,8 +60,8 @@ func (w *writer) network(f *fitted, slots int) error {
 	}
 	if spreads > 0 {
 		w.length = slots
-		if w.spreadInput(f.layers[0].arguments[0].Parts[0].Cols); w.layouts[split.ClientVector].period >
-			slots {
+		w.spreadInput(f.layers[0].arguments[0].Parts[0].Cols)
+		if w.layouts[split.ClientVector].period > slots {
 			return errSlots
 		}
 	}

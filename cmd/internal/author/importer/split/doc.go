@@ -12,7 +12,7 @@
 //   - view.go evaluates the graph on the rows, and file_outputs.go does so independently of the
 //     analysis, for the comparison;
 //   - ending.go and threshold.go compute an answer from the scores;
-//   - tail.go and tail_steps.go search for the ending, and tail_check.go checks it against the graph;
+//   - tail.go and tail_steps.go search for the ending, and tail_check.go verifies it;
 //   - options.go refuses the options that do not suit the model, and pool.go replaces max pooling;
 //   - mapper.go recovers matrices;
 //   - explain.go describes the translation of each operator.

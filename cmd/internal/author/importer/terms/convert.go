@@ -199,8 +199,8 @@ func (a *Conversion) prepareJob(v *split.View) error {
 		return !num.Finite(x)
 	}); at >= 0 {
 		return spec.Problem{
-			What: fmt.Sprintf("the model's result for row %d is %v", t.Places[at/v.File.Numbers.Cols]+1,
-				v.File.Numbers.Values[at]),
+			What: fmt.Sprintf("the model's result for row %d is %v",
+				t.Places[at/v.File.Numbers.Cols]+1, v.File.Numbers.Values[at]),
 			Try: "check its link and its values, or narrow the numbers with --range",
 		}
 	}

@@ -235,8 +235,8 @@ func (a *Conversion) addReasonCodes(e *ensemble.Ensemble, target string) error {
 	codes := a.model.Reasons
 	if len(codes) >= forest.ScoresMax {
 		return spec.Problem{
-			What: fmt.Sprintf("the scorecard has %d reason codes, but an answer has room for %d", len(codes),
-				forest.ScoresMax-1),
+			What: fmt.Sprintf("the scorecard has %d reason codes, but an answer has room for %d",
+				len(codes), forest.ScoresMax-1),
 			Try: "merge some codes, " + others,
 		}
 	}
