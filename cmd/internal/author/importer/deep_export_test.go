@@ -32,11 +32,11 @@ func Must[T any](v T, err error) T {
 // share of their bound.
 func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	t.Helper()
-	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(draft.NewTwin(d.draft))
+	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(draft.NewTwin(d.examined))
 	parsed := Must(hostcall.ParseRequest(w.Manifest, request))
 	run := Must(hostcall.NewEncode(abi.Digest{}, w.Manifest, nil, parsed))
-	Must(0, nativerun.Run(run, follow.New(d.draft.Recipe.Text), brain.RunEncode))
-	p, blob, options, err := d.draft.Program()
+	Must(0, nativerun.Run(run, follow.New(d.examined.Recipe.Text), brain.RunEncode))
+	p, blob, options, err := d.examined.Program()
 	c := Must(squeeze.CompileWith(Must(p, err), blob, encode.New(), options))
 	secret := Must(lattigo.GenerateSecret(p.Params, random))
 	set := Must(lattigo.GenerateKeysFor(ctx, secret, c.Plan.KeyNeed(), random, nil))

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -239,7 +240,7 @@ func TestUpperShare(t *testing.T) {
 		k, n             int
 		confidence, want float64
 	}{{0, 300, 0.95, 0.01}, {3, 30, 0.95, 0.239}, {5, 1000, 0.999, 0.017}, {7, 7, 0.95, 1}} {
-		if got := importer.UpperShare(c.k, c.n, c.confidence); got != c.want {
+		if got := num.UpperShare(c.k, c.n, c.confidence); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}

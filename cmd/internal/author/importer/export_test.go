@@ -11,7 +11,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/examine"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -24,16 +23,11 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
-var (
-	AtLeast    = num.ChanceAtLeast
-	UpperShare = num.UpperShare
-)
-
 // Draft is a Brain that has been examined, but not built.
 type Draft struct {
 	*report.Report
 
-	draft *draft.Draft
+	examined *draft.Draft
 }
 
 // Convert is [Import] without the build and the larger blocks, which take most of the time.
@@ -52,7 +46,7 @@ func Convert(ctx context.Context, o spec.Options) (*Draft, error) {
 
 // Ask answers a request without encryption.
 func (d *Draft) Ask(request string) (hostcall.Answer, error) {
-	w, err := draft.NewTwin(d.draft)
+	w, err := draft.NewTwin(d.examined)
 	if err != nil {
 		return hostcall.Answer{}, err
 	}
@@ -66,25 +60,25 @@ func (d *Draft) Ask(request string) (hostcall.Answer, error) {
 // Reexamine changes the recipe, and examines the draft again.
 func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) error {
 
-	change(d.draft.Recipe)
-	return examine.Run(ctx, d.draft)
+	change(d.examined.Recipe)
+	return examine.Run(ctx, d.examined)
 }
 
 // IntendedUse returns the text that a refusal quotes.
-func (d *Draft) IntendedUse() string { return d.draft.Manifest.IntendedUse }
+func (d *Draft) IntendedUse() string { return d.examined.Manifest.IntendedUse }
 
 // Read reads a table as a client does.
 func (d *Draft) Read(table []byte) (*rows.List, error) {
-	return rows.Read(table, d.draft.Manifest, d.draft.About, rows.Options{})
+	return rows.Read(table, d.examined.Manifest, d.examined.About, rows.Options{})
 }
 
 // Notices returns a client's warnings about a request.
 func (d *Draft) Notices(request string) []string {
-	parsed, err := hostcall.ParseRequest(d.draft.Manifest, []byte(request))
+	parsed, err := hostcall.ParseRequest(d.examined.Manifest, []byte(request))
 	if err != nil {
 		return nil
 	}
-	return d.draft.About.Notices(d.draft.Manifest, parsed)
+	return d.examined.About.Notices(d.examined.Manifest, parsed)
 }
 
 // WriteFront reads a table for a model, and writes the client's lines.
@@ -100,15 +94,15 @@ func WriteFront(m *onnx.Model, table []byte) error {
 	return err
 }
 
-func (d *Draft) Manifest() *abi.Manifest { return d.draft.Manifest }
+func (d *Draft) Manifest() *abi.Manifest { return d.examined.Manifest }
 
 // Source returns the draft's recipe and weights.
-func (d *Draft) Source() string { return d.draft.Recipe.Text() + string(d.draft.Model) }
+func (d *Draft) Source() string { return d.examined.Recipe.Text() + string(d.examined.Model) }
 
 // Asker is [Draft.Ask] for many requests.
 func (d *Draft) Asker(t *testing.T) func(request string) (hostcall.Answer, error) {
 	t.Helper()
-	w, err := draft.NewTwin(d.draft)
+	w, err := draft.NewTwin(d.examined)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,20 +117,20 @@ func (d *Draft) Asker(t *testing.T) func(request string) (hostcall.Answer, error
 
 // Range returns the range of a column as the module states it.
 func (d *Draft) Range(column string) (low, high float64) {
-	in := d.draft.About.Languages["en"].Inputs[column]
+	in := d.examined.About.Languages["en"].Inputs[column]
 	return *in.Min, *in.Max
 }
 
 // Parts returns the files that go into the module, and the weights.
 func (d *Draft) Parts(t *testing.T) (public, secret string) {
 	t.Helper()
-	manifest, texts := sure(show.JSON(d.draft.Manifest)), sure(show.JSON(d.draft.About))
-	return d.draft.Recipe.Text() + string(manifest) + string(texts), string(d.draft.Model)
+	manifest, texts := sure(show.JSON(d.examined.Manifest)), sure(show.JSON(d.examined.About))
+	return d.examined.Recipe.Text() + string(manifest) + string(texts), string(d.examined.Model)
 }
 
 // Faces returns the faces of a sealed draft without their costs.
 func (d *Draft) Faces() (text string) {
-	for _, f := range d.draft.Faces {
+	for _, f := range d.examined.Faces {
 		plain := *f
 		plain.Cost = face.Cost{}
 		text += string(plain.Encode())
@@ -148,7 +142,7 @@ func (d *Draft) Faces() (text string) {
 // or rounding. It also returns the error that follows from the manifest.
 func (d *Draft) BoundedAsker(t *testing.T) func(request string) (value, stated float64) {
 	t.Helper()
-	w, bounds := sure(draft.NewTwin(d.draft)), make(map[string]float64)
+	w, bounds := sure(draft.NewTwin(d.examined)), make(map[string]float64)
 	for _, o := range w.Manifest.Outputs {
 		bounds[o.Name] = float64(o.ErrorPPM*o.Bound) / 1e6
 	}
@@ -158,7 +152,7 @@ func (d *Draft) BoundedAsker(t *testing.T) func(request string) (value, stated f
 			t.Fatalf("%s: %v", request, err)
 		}
 		n := sure(w.Decode(results)).Numbers[0]
-		ends := enclosure.Decode(d.draft.Recipe.Decode, results, bounds).Numbers[n.Name]
+		ends := enclosure.Decode(d.examined.Recipe.Decode, results, bounds).Numbers[n.Name]
 		return n.Value, max(n.Value-ends[0], ends[1]-n.Value)
 	}
 }
@@ -170,11 +164,11 @@ func sure[T any](v T, err error) T {
 	return v
 }
 
-func (d *Draft) Recipe() *recipe.Recipe { return d.draft.Recipe }
+func (d *Draft) Recipe() *recipe.Recipe { return d.examined.Recipe }
 
 // Effects returns the adverse effect of each reason on a request.
 func (d *Draft) Effects(request []byte) (effects []float64, err error) {
-	w, err := draft.NewTwin(d.draft)
+	w, err := draft.NewTwin(d.examined)
 	if err != nil {
 		return nil, err
 	}
@@ -188,8 +182,8 @@ func (d *Draft) Effects(request []byte) (effects []float64, err error) {
 // StatedErrors returns the error of a raw score that each Plan states for encryption alone, without
 // the rounding of an answer.
 func (d *Draft) StatedErrors() (errs []float64) {
-	gain := d.Sealed.Rounding / d.draft.StatedError
-	for _, f := range d.draft.Faces {
+	gain := d.Sealed.Rounding / d.examined.StatedError
+	for _, f := range d.examined.Faces {
 		errs = append(errs, gain*math.Ldexp(float64(cmp.Or(f.Noise, f.Forest.Noise)), -forest.Frac))
 	}
 	return errs

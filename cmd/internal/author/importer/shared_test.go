@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe/native"
@@ -210,7 +211,7 @@ func (l laterRows) compare(
 		}
 	}
 	check := func(what string, count int, share float64) {
-		if importer.AtLeast(count, max(o.rows, l.population), share) < 1e-3 {
+		if num.ChanceAtLeast(count, max(o.rows, l.population), share) < 1e-3 {
 			t.Errorf("%d of %d rows %s, but the report bounds their share by %g", count, o.rows, what,
 				share)
 		}
