@@ -1,38 +1,56 @@
 // Package importer converts trained models into Brains. It implements `cerberus brain import`.
 //
-// [Import] reads an ONNX file and a table of sample rows, splits the model into the parts that the
-// client computes in plaintext and the part that the node computes on ciphertexts, and writes the
-// result as a recipe for the prebuilt guest. It then runs that recipe on every row, refuses a Brain
-// that does not answer as the model does, and reports on the rows that were held out.
+// [Import] is a compiler. It reads a model and a table of sample rows, splits the model into the
+// parts that the client computes in plaintext and the part that the node computes on ciphertexts,
+// and writes the result as a recipe for the prebuilt guest. It then runs that recipe on every row,
+// refuses a Brain that does not answer as the model does, and reports on the rows that were held
+// out.
+//
+// # Stages
+//
+// This package only chooses the format and the method, and calls the packages below it in turn:
+//
+//  1. A format reads the file, as a graph of operators or as an additive model.
+//  2. The inputs are read. For a graph, inputs reads the rows, split finds the scores, and ensemble
+//     any trees. For an additive model, terms does all three. judge then knows the answers that the
+//     Brain should give, and all of this makes a [draft.Job].
+//  3. A method turns the job into a [draft.Draft]: exact for sealed trees, and otherwise network.
+//  4. examine checks the draft against the original.
+//  5. The draft is written and built, and the caller gets its [report.Report].
+//
+// Each of those packages imports only earlier ones of this list: num, show, spec, graph, inputs,
+// split, judge, report, draft, examine, ensemble. Then follow exact, network and terms, which never
+// import each other. A caller also needs spec, for the options and the refusals, and report.
 //
 // The files, in reading order:
 //
-//   - header.go, assign.go and table.go determine the meaning of each column and read the rows;
-//     categories.go, missing.go and ranges.go decide which requests are answered;
-//   - engineered.go reads the public formulas of engineered columns;
-//   - trace*.go turn the steps before the first weights into formulas, and front*.go write them
-//     into the recipe; words.go, tokens.go and counts.go do the same for text;
-//   - outputs.go and tail*.go find the scores, after which the model runs in plaintext, and check
-//     those steps against the graph;
-//   - analyse.go classifies the operators in between: affine, curve, product or unsupported;
-//   - matrices.go and curves.go recover a network's coefficients by evaluating parts of the model;
-//     sphere.go rewrites ReLU networks for inputs of unit norm;
-//   - polynomials.go and train.go fit polynomials on the mixtures of mixtures.go; search.go chooses
-//     their degrees, cheapest first, and deploy.go a parameter set and a budget of keys;
-//   - deep*.go import a network with bootstrapping instead, as DESIGN.md describes;
-//   - additive*.go read tariffs and scorecards instead of an ONNX file, and convert them to trees;
-//   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
-//     clients traverse them; tree_ranks.go keeps thresholds of 64 bits;
-//   - sealed*.go keep the parameters of a sealed model out of the recipe, and bound its values for
-//     all requests: exact*.go for trees, and projected*.go for linear models and ReLU networks;
-//   - reasons.go divides the leaves of exact trees among groups of columns;
-//   - draft.go, encode.go, write.go, decode.go and manifest.go write the Brain; layout.go,
-//     diagonals.go and spread.go write large matrices, such as those of convolutions;
-//   - reference.go takes the model's answers from the file or the table; twin.go and examine.go run
-//     the finished recipe as a client does; judge.go, agreement.go and limits.go judge its answers;
-//   - scores.go compares the model with its production system, and plausible.go and direction.go
-//     with the table's targets;
-//   - report.go, explain.go, problems.go and advice.go write reports and refusals.
+//   - importer.go runs the stages;
+//   - formats.go has the table of formats;
+//   - methods.go chooses the method, and falls back from exact trees to a grid;
+//   - advice.go and offer.go try other options, so that a refusal can name some that work;
+//   - kinds.go tells the kinds of trees apart, for benchmarks.
+//
+// # Adding a format
+//
+// Write a package beside pmml, in cmd/internal/author, with two functions:
+//
+//	func Detect(path string, head []byte) bool    // head has the file's first 4,096 bytes.
+//	func Read(raw []byte) (*additive.Model, error)
+//
+// An [additive.Model] is a sum of terms, each of which is a small tree over some fields. It suits
+// tariffs, scorecards, rules and linear models. Read must keep to [additive.FieldsMax] and
+// [additive.LeavesMax], and the importer puts the file's name before its errors. Then add one row
+// to the table in formats.go:
+//
+//	{detect: toy.Detect, terms: withoutOptions(toy.Read)},
+//
+// The first row that detects a file wins, so put yours before any that would claim its files: pmml
+// takes every .xml file, and tariff every .txt and .csv file. `brain import` then accepts the
+// format, with or without rows, public or sealed. formats_test.go is a complete example.
+//
+// For any other kind of model, return a graph. The function then has the signature of
+// [onnx.ReadFile], and the row is {detect: toy.Detect, graph: toy.ReadFile}. It is simplest to
+// write the model as ONNX in memory, and pass that to [onnx.Read]. A graph always needs rows.
 //
 // # Caveats
 //

@@ -59,7 +59,6 @@ func (d *Draft) Ask(request string) (hostcall.Answer, error) {
 
 // Reexamine changes the recipe, and examines the draft again.
 func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) error {
-
 	change(d.examined.Recipe)
 	return examine.Run(ctx, d.examined)
 }

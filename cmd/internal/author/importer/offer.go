@@ -67,6 +67,7 @@ func bootstrapOffer(ctx context.Context, v *split.View, t *inputs.Table, o spec.
 		". Its accuracy has not been tested"
 }
 
+// offering appends an offer of bootstrapping to a refusal. It leaves other errors as they are.
 func offering(refusal error, offer string) error {
 	if offer == "" || !errors.Is(refusal, spec.ErrModel) {
 		return refusal

@@ -28,7 +28,7 @@ type Draft struct {
 	Report   *report.Report
 	// Notes and Warnings are added to those of the report.
 	Notes, Warnings []string
-	// FactorMax is that of the compiled Plan, see [fhe.Compiled].
+	// factorMax is that of the compiled Plan, see [fhe.Compiled].
 	factorMax int
 	// Job is the job that the draft was made for.
 	Job *Job

@@ -103,4 +103,5 @@ func (d *Draft) estimate(rows int, speed estimate.Speed) report.Estimate {
 	return e
 }
 
+// Million is the number of rows in the largest table whose costs a report estimates.
 const Million = 1_000_000

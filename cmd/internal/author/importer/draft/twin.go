@@ -28,6 +28,7 @@ type Twin struct {
 	factorMax        int
 }
 
+// NewTwin returns the twin of a draft whose recipe and manifest are complete.
 func NewTwin(d *Draft) (*Twin, error) {
 	files, err := d.files()
 	if err != nil {

@@ -238,8 +238,8 @@ func (e *Ensemble) centre() (low, high []float64) {
 }
 
 // Normalise centres the leaves and chooses the gains so that no request at all has a sum of leaves
-// beyond ScoreSize. With separate, each score gets a gain of its own, for numbers in different
-// units.
+// beyond [draft.ScoreSize]. With separate, each score gets a gain of its own, for numbers in
+// different units.
 func (e *Ensemble) Normalise(separate bool) error {
 	const room = 1 + 0x1p-6 // for rounding and noise
 	low, high := e.centre()
@@ -318,6 +318,7 @@ func (e *Ensemble) Sums() []integral.Sum {
 	return sums
 }
 
+// CountsWords reports whether a tree tests the count of a term in a text.
 func (e *Ensemble) CountsWords(c *inputs.Client) bool {
 	for f := range e.Reaches {
 		if c.Columns[f.Column].Text {

@@ -172,6 +172,7 @@ type Question struct {
 	Sentinels []float64
 }
 
+// Answer returns the answer for a value of the feature, which is NaN if it is missing.
 func (q *Question) Answer(v float64) bool {
 	if math.IsNaN(v) {
 		return q.Missing

@@ -76,7 +76,7 @@ func (s *sealer) refusal(limit UnfitError, additive bool) error {
 	return limit
 }
 
-// UnfitError is the refusal of trees that an exact Brain cannot hold, although a grid might.
+// An UnfitError is the refusal of trees that an exact Brain cannot hold, although a grid might.
 type UnfitError struct{ spec.Problem }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.

@@ -34,8 +34,9 @@ type fact struct {
 type StepKind int
 
 const (
-	// StepCurve makes an atom of a curve, StepProduct of the product of two atoms.
+	// StepCurve makes an atom of a curve.
 	StepCurve StepKind = iota
+	// StepProduct makes an atom of the product of two atoms.
 	StepProduct
 	// StepScores is the last step, whose result the client decrypts.
 	StepScores
@@ -140,6 +141,8 @@ func (a *Analysis) node(n *onnx.Node) fact {
 	return fact{kind: lost}
 }
 
+// IsLost reports whether a tensor depends on an operator that cannot be computed on encrypted
+// numbers.
 func (a *Analysis) IsLost(tensor string) bool { return a.facts[tensor].kind == lost }
 
 // elementwise reports whether each element of a node's output depends only on the elements of its

@@ -50,6 +50,7 @@ func AnswerOf(m *onnx.Model) Answer {
 	return a
 }
 
+// Outputs returns those of the two outputs that the model has.
 func (a Answer) Outputs() []string {
 	return slices.DeleteFunc([]string{a.Numbers, a.Label}, func(t string) bool { return t == "" })
 }

@@ -63,8 +63,10 @@ func Divides(n *onnx.Node, tensor string) bool {
 	return n.Op == "Div" && n.Inputs[1] == tensor
 }
 
+// IsRecurrent reports whether a node is a recurrent layer.
 func IsRecurrent(n *onnx.Node) bool { return n.Op == "RNN" || n.Op == "GRU" || n.Op == "LSTM" }
 
+// GridOf returns the values of a tensor whose first axis has the rows. It does not copy them.
 func GridOf(t *onnx.Tensor) num.Grid {
 	return num.Grid{Rows: t.Shape[0], Cols: num.Width(t.Shape[1:]), Values: t.Values}
 }

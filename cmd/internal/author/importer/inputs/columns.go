@@ -31,18 +31,18 @@ type Column struct {
 	// set, an unknown category counts as the first, which may have been invented for that.
 	Values         []string
 	open, invented bool
-	// unlisted is set if values has only the categories that formulas name.
+	// unlisted is set if Values has only the categories that formulas name.
 	unlisted bool
 	// unseen has the unknown categories of the table, once for each row.
 	unseen []string
 	// Codes are the numbers that an encoder knows as categories.
 	Codes []float64
-	// vocabulary is the author's set of names to publish, or nil. padded is set if values or codes
+	// vocabulary is the author's set of names to publish, or nil. padded is set if Values or Codes
 	// has some of them that the model does not know.
 	vocabulary map[string]bool
 	padded     bool
 	survey     nameSurvey
-	// Cuts are the sorted thresholds of trees that compare the number's rank; see [ensemble.rank].
+	// Cuts are the sorted thresholds of trees that compare the number's rank instead of the number.
 	Cuts []float64
 	// Low and High are the ends of the range, and Whole is set if all numbers are integers.
 	Low, High float64
@@ -75,6 +75,7 @@ const (
 	ColumnUnused
 )
 
+// Numeric reports whether the column has numbers, and neither categories nor free text.
 func (c *Column) Numeric() bool { return c.Values == nil && !c.Text }
 
 // asked reports whether requests have the column.
@@ -97,6 +98,7 @@ func (c *Column) Value() recipe.Value {
 type SlotKind int
 
 const (
+	// SlotNumber is the column's number, or 0 if that is missing.
 	SlotNumber SlotKind = iota
 	// SlotEmpty is 1 if there is no number.
 	SlotEmpty
@@ -114,11 +116,11 @@ const (
 type Slot struct {
 	Kind   SlotKind
 	Column int
-	// A number is sent less the middle, times 2^-shift.
+	// A number is sent less Middle, times 2^-Shift.
 	Shift  int
 	Middle float64
 	Value  string
-	// A step is 1 if a number is above the threshold edge. With reached, the recipe states that as at
+	// A step is 1 if a number is above the threshold Edge. With Reached, the recipe states that as at
 	// least the next float32, which is usually a round number.
 	Edge    float32
 	Reached bool

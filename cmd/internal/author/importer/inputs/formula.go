@@ -123,6 +123,7 @@ type Algebra struct {
 	work int
 }
 
+// NewAlgebra returns an algebra that knows no formulas yet.
 func NewAlgebra() Algebra {
 	return Algebra{known: make(map[formulaKey]*Formula), singles: make(map[*Formula]*Formula)}
 }
@@ -138,6 +139,7 @@ func (a *Algebra) shared(f Formula) *Formula {
 	return a.known[key]
 }
 
+// Constant returns the formula of a number.
 func (a *Algebra) Constant(v float64) *Formula { return a.shared(Formula{number: v}) }
 
 func (a *Algebra) pick(table *[]float32, index *Formula) *Formula {

@@ -2,11 +2,11 @@ package inputs
 
 import "slices"
 
-// Parts divides the rows of a table. Only the known rows may influence the Brain, and the report is
-// about the held-out rows in report.
+// Parts has the indices of a table's rows. Only the known rows may influence the Brain, and the
+// report is about those that are held out.
 type Parts struct{ Known, HeldOut []int }
 
-// HoldOut holds out every third row.
+// HoldOut divides so many rows by holding out every third.
 func HoldOut(rows int) Parts {
 	var thirds [3][]int
 	for i := range rows {

@@ -17,6 +17,7 @@ func Trained(v float64) bool {
 	return math.Abs(v) < math.MaxFloat32 && math.Abs(v) > tiny && math.Abs(v) != 1
 }
 
+// UsualExponent reports whether an exponent is so common that training has hardly chosen it.
 func UsualExponent(v float64) bool { return slices.Contains([]float64{-1, 0.5, 2, 3, 4}, v) }
 
 // secret reports whether a formula has a parameter that training may have chosen.

@@ -27,11 +27,11 @@ type Table struct {
 	Training [][]float64
 	// Truth has the cells with the correct answers for each row.
 	Truth [][]string
-	// Original has the trained model's answers in the same form, and places each row's index in the
+	// Original has the trained model's answers in the same form, and Places each row's index in the
 	// file.
 	Original [][]string
 	Places   []int
-	// Labels and Originals are the names of those columns. The Brain needs none of the ignored ones.
+	// Labels and Originals are the names of those columns. The Brain needs none of the Ignored ones.
 	Labels, Originals, Ignored []string
 	// engineered names the columns that clients compute.
 	engineered []string

@@ -357,5 +357,5 @@ func (t *frontTracer) apply(op recipe.Operator, x ...*Formula) *Formula {
 	if op == recipe.OpAdd && x[1].is(1) && x[0].op == recipe.OpMul && x[0].operands[1].is(0) {
 		return x[1]
 	}
-	return t.Algebra.Apply(op, x...)
+	return t.Apply(op, x...)
 }

@@ -25,7 +25,7 @@ type Words struct {
 	splitter        splitter
 	stop            []string
 	// made is the tensor that the client computes, which stands for the text in the model. It holds
-	// the counts, or a function of each. If norm is not "", they are then multiplied by the weights
+	// the counts, or a function of each. If Norm is not "", they are then multiplied by the weights
 	// and divided by that norm.
 	made     string
 	function string // "", [recipe.Once] or [recipe.Log]
@@ -150,6 +150,7 @@ func (w *Words) list() error {
 	return nil
 }
 
+// SmallerVocabulary is the advice for a model that counts too many terms.
 const SmallerVocabulary = "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)"
 
 // matchVocabulary makes sure that the splitter can produce every term. If the file's pattern is a

@@ -151,6 +151,7 @@ func (a Agreement) Excess() float64 {
 
 func (a Agreement) labelExcess() float64 { return ratio(a.loss(), 1-a.agree+slack) }
 
+// NumberExcess is [Agreement.Excess] for the numbers alone.
 func (a Agreement) NumberExcess() (excess float64) {
 	for _, n := range a.Numbers {
 		excess = max(excess, ratio(n.P95, n.Limit))

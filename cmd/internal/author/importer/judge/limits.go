@@ -73,8 +73,10 @@ type LimitError struct {
 	Offer string
 }
 
+// Error implements error.
 func (e *LimitError) Error() string { return e.What }
 
+// Unwrap returns [spec.ErrModel].
 func (*LimitError) Unwrap() error { return spec.ErrModel }
 
 // Refusal describes the limits that are missed when numbers may use only the part margin of theirs.

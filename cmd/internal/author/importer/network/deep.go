@@ -33,13 +33,14 @@ type Budget struct{ values, products int64 }
 // ImportBudget suffices for every network.
 func ImportBudget() Budget { return Budget{1 << 27, math.MaxInt64} }
 
-// OfferBudget suffices to price ResNet-20.
+// OfferBudget is for an estimate of the costs. It suffices for ResNet-20.
 func OfferBudget() Budget { return Budget{1 << 22, 1 << 31} }
 
 // ErrBudget is returned for a network that exceeds its [Budget].
 var ErrBudget = errors.New("the network is too large for an estimate")
 
-// Bootstrapped returns a draft that bootstraps, or [ErrBudget].
+// Bootstrapped makes the Brain of a network of any depth, in a parameter set that bootstraps. It
+// returns [ErrBudget] if the calibration would exceed the budget.
 func Bootstrapped(
 	ctx context.Context, v *split.View, t *inputs.Table, o spec.Options, budget Budget,
 ) (*draft.Draft, error) {

@@ -18,9 +18,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
-// A sealed Brain with a grid finds leaves as trees_layers.go describes, but on the cells of public grids.
-// All questions about one column on the path to a leaf make one condition, so the degree of the
-// polynomial is the number of columns on a path, and not its length.
+// A sealed Brain with a grid finds leaves as trees_layers.go describes, but on the cells of public
+// grids. All questions about one column on the path to a leaf make one condition, so the degree of
+// the polynomial is the number of columns on a path, and not its length.
 
 const (
 	// sealedLeavesMax bounds the leaves. sealedCountsMax bounds the elements of the matrices that

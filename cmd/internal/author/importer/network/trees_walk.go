@@ -240,8 +240,9 @@ func (s *search) walkWithDots(
 const walkFractionMin = 14
 
 // walkFraction returns the fractional bits of the leaves' values that minimise the error of a
-// score. They share DotBits with the scale of the input. The rounding error grows with the number
-// of trees, and the noise with the norm of the values, since slots that are 0 have noise too.
+// score. They share [draft.DotBits] with the scale of the input. The rounding error grows with the
+// number of trees, and the noise with the norm of the values, since slots that are 0 have noise
+// too.
 func walkFraction(p num.Matrix, trees int) int {
 	const noise = 13 // four standard deviations of the noise of a fresh ciphertext
 	squares := 0x1p-40

@@ -5,8 +5,10 @@ import (
 	"strconv"
 )
 
+// Before returns the largest float32 below v.
 func Before(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(-1))) }
 
+// After returns the smallest float32 above v.
 func After(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(1))) }
 
 // Writable moves a threshold to where a recipe can hold both it and the number after it.

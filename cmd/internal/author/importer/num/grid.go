@@ -8,8 +8,10 @@ type Grid struct {
 	Values     []float64
 }
 
+// NewGrid returns a grid of zeros.
 func NewGrid(rows, cols int) Grid { return Grid{rows, cols, make([]float64, rows*cols)} }
 
+// Row returns row i, which shares the grid's memory.
 func (g Grid) Row(i int) []float64 { return g.Values[i*g.Cols : (i+1)*g.Cols] }
 
 // Select returns the rows with the given indices.

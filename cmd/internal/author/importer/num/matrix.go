@@ -5,7 +5,7 @@ type Matrix struct {
 	Atom       string
 	Rows, Cols int
 	Weights    []float64
-	// A sparse matrix has the column of each weight, and the end of each row in weights.
+	// A sparse matrix has the column of each weight, and the end of each row in Weights.
 	columns []int32
 	ends    []int
 }

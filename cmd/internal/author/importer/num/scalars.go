@@ -8,10 +8,13 @@ import (
 	"strings"
 )
 
+// Finite reports whether v is neither infinite nor NaN.
 func Finite(v float64) bool { return math.Abs(v) <= math.MaxFloat64 }
 
+// Identical reports whether two numbers are equal, or both NaN.
 func Identical(a, b float64) bool { return a == b || math.IsNaN(a) && math.IsNaN(b) }
 
+// Bit returns 1 for true, and 0 for false.
 func Bit(b bool) int {
 	if b {
 		return 1
@@ -33,7 +36,7 @@ func Distance(have, want float64) float64 {
 	return ErrorMax
 }
 
-// Tolerance is the relative error up to which an ending reproduces the model's numbers.
+// Tolerance is the relative error up to which a result counts as equal to the model's own.
 const Tolerance = 1e-5
 
 // Rounding bounds the relative error of a feature that a scaler computes with 32-bit constants.

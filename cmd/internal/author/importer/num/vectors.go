@@ -6,9 +6,6 @@ import (
 )
 
 // Dot returns the inner product of a and the start of b.
-//
-// Here and elsewhere, converting a product to float64 keeps the compiler from fusing it with an
-// addition, which would make a Brain depend on the machine.
 func Dot(a, b []float64) (sum float64) {
 	for i, v := range a {
 		sum += float64(v * b[i])

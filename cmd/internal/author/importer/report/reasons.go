@@ -28,7 +28,8 @@ const (
 	WeightsOfModel    = "model"
 	WeightsOfTraining = "training rows"
 	WeightsOfImport   = "import rows"
-	// A scorecard with reason codes has a baseline for each term instead of weights.
+	// WeightsOfBaselines is for a scorecard with reason codes, which has a baseline for each term
+	// instead of weights.
 	WeightsOfBaselines = "baselines"
 )
 

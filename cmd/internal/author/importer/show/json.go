@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 )
 
+// JSON returns a value as an indented file. It does not escape the characters of HTML.
 func JSON(v any) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)

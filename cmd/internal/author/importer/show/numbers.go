@@ -11,6 +11,7 @@ import (
 // Number formats a number without an exponent.
 func Number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
+// Literal formats a number as a recipe writes it, with the fewest digits that restore it.
 func Literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
 
 // Brief formats an error with two significant digits, rounded up.
@@ -27,6 +28,7 @@ func Percent(share float64) string {
 	return fmt.Sprintf("%.1f %%", math.Floor(1000*share+slack)/10)
 }
 
+// Bytes formats a size in KB, MB, GB or TB.
 func Bytes(n int64) string {
 	if n < 1e6 {
 		return fmt.Sprintf("%d KB", (n+999)/1000)

@@ -13,6 +13,7 @@ func (o Options) Check() error {
 	return cmp.Or(o.CheckBootstrap(), o.checkSealed(), o.checkCuts(), o.checkGarbled())
 }
 
+// BootstrapParams is the default parameter set of [Options.Bootstrap].
 const BootstrapParams = "ckks-16b"
 
 // CheckBootstrap refuses options that do not go with bootstrapping.
@@ -35,7 +36,7 @@ func (o Options) CheckBootstrap() error {
 	return nil
 }
 
-// GridMax bounds the comparisons of a request.
+// GridMax bounds the comparisons of a request, and so [Options.Grid].
 const GridMax = 4096
 
 // checkSealed refuses the options that would make a part of a sealed model public.

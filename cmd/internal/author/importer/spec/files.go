@@ -8,6 +8,7 @@ import (
 // TableBytesMax bounds the size of a table's file.
 const TableBytesMax = 256 << 20
 
+// ReadFile returns the contents of a regular file of at most limit bytes, and refuses any other.
 func ReadFile(path string, limit int64) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {

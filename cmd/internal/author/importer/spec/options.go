@@ -113,7 +113,7 @@ type Options struct {
 	// Explain, if set, receives the translation of each operator, even if the model is refused.
 	Explain func([]Operator)
 
-	// The importer sets the other fields itself.
+	// Callers leave the other fields unset.
 
 	// ChoseBins reports that the author's Sheet was that of a table of bins, and is now empty.
 	ChoseBins bool
@@ -189,6 +189,7 @@ func (o Options) CheckedColumns() []string {
 	return columns
 }
 
+// WantsGrid reports whether the options rule out the exact method for sealed trees.
 func (o Options) WantsGrid() bool {
 	return o.Grid != 0 || o.Edges == EdgesData || o.Params != "" && o.Params != abi.ParamsForest
 }

@@ -23,7 +23,7 @@ type Ending struct {
 	Steps []recipe.Line
 	// members is the number of scores that the steps transform one by one.
 	members int
-	// The label is that of the largest number, or of the smallest if least is set. Bias, if not nil,
+	// The label is that of the largest number, or of the smallest if Least is set. Bias, if not nil,
 	// is added to the numbers for that decision alone.
 	Least bool
 	Bias  []float64

@@ -95,6 +95,7 @@ func (m *Mapper) Fits(tensor string, atoms []string) error {
 	return nil
 }
 
+// Width returns the number of elements of an atom.
 func (m *Mapper) Width(atom string) int {
 	if atom == ClientVector {
 		return len(m.Client.Slots)

@@ -23,7 +23,7 @@ func Indices(n int) []string {
 	return out
 }
 
-// Outputs has the values of an [graph.Answer] for the rows of a table.
+// Outputs has the values of a [graph.Answer] for the rows of a table.
 type Outputs struct {
 	// Numbers has no columns, and Labels is nil, if the model lacks that output.
 	Numbers num.Grid

@@ -24,7 +24,7 @@ type View struct {
 	Values   map[string]*onnx.Tensor
 	Ending   Ending
 	Analysis *graph.Analysis
-	// File has the outputs of the whole model, as [fileInputsOf.run] computed them.
+	// File has the outputs of the whole model, as [fileInputs.run] computed them.
 	File Outputs
 	// Unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
 	Unpooled *onnx.Model

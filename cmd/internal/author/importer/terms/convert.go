@@ -19,8 +19,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// An Conversion converts an additive model. It takes the place of the stages that analyse an
-// ONNX graph, and shares those from the ensemble on.
+// A Conversion holds an additive model and its trees. It takes the place of the stages that analyse
+// an ONNX graph, and shares those from the ensemble on.
 type Conversion struct {
 	// Job is the job for a method of trees, and Ensemble has the model's terms as trees.
 	Job      *draft.Job

@@ -23,7 +23,8 @@ type translation struct {
 	*Conversion
 	inputs.Algebra
 
-	ensemble *ensemble.Ensemble
+	// result has the trees that have been translated.
+	result *ensemble.Ensemble
 	// tested has the column that the trees test for each field of the forest, and formulas the
 	// formulas that have been translated.
 	tested   map[int]int
@@ -38,7 +39,7 @@ func (a *Conversion) trees() *ensemble.Ensemble {
 	e := ensemble.New(f.Intercepts)
 	e.Additive = f
 	tr := &translation{
-		Conversion: a, Algebra: inputs.NewAlgebra(), ensemble: e,
+		Conversion: a, Algebra: inputs.NewAlgebra(), result: e,
 		tested: make(map[int]int), formulas: make(map[*additive.Formula]*inputs.Formula),
 	}
 
@@ -77,7 +78,7 @@ func (tr *translation) trainingRows() (samples []additive.Sample) {
 func (tr *translation) add(
 	to ensemble.Tree, term additive.Term, n *additive.Node, depth int,
 ) ensemble.Tree {
-	e := tr.ensemble
+	e := tr.result
 	if n.IsLeaf() {
 		leaf := ensemble.Node{Values: make([]float64, len(e.Offset)), Cover: tr.covers[n]}
 		leaf.Values[term.Score] = n.Value
