@@ -11,6 +11,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -64,9 +66,9 @@ func (b *bench) importModel(
 	row := benchfile.Import{Model: filepath.Base(dir)}
 	var (
 		measured time.Duration
-		r        *importer.Report
+		r        *report.Report
 	)
-	price := func(compiled *fhe.Compiled, costs *importer.Costs) error {
+	price := func(compiled *fhe.Compiled, costs *spec.Costs) error {
 		_, work, err := worked(func() error {
 			run, err := runs.Measure(ctx, compiled, importedBudget)
 			row.RunMS = millis(run)
@@ -79,9 +81,9 @@ func (b *bench) importModel(
 		return err
 	}
 	_, work, err := worked(func() (err error) {
-		r, err = importer.Import(ctx, importer.Options{
+		r, err = importer.Import(ctx, spec.Options{
 			Model: file, Data: filepath.Join(dir, "rows.csv"), Name: row.Model, Out: b.scratch,
-			Agree: importer.DefaultAgree, Compiler: b.compiler, Price: price,
+			Agree: spec.DefaultAgree, Compiler: b.compiler, Price: price,
 		})
 		return err
 	})

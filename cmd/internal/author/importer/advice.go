@@ -7,93 +7,112 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
-// relaxationsMax bounds how often [advise] loosens the limits.
+// relaxationsMax bounds how often [Format.advise] loosens the limits.
 const relaxationsMax = 5
 
 // sealedAdvice is for a sealed model that misses the limits by far, or is too large to try again.
 const sealedAdvice = "a sealed network must hold for all requests within the columns' ranges, so " +
-	"use one hidden layer and take the logarithm of skewed columns" + orPublic
+	"use one hidden layer and take the logarithm of skewed columns" + spec.OrPublic
 
 // advise turns a miss of the limits into a refusal whose advice works. Looser limits can lead the
 // search to a cheaper Brain that misses them too, so it imports the model with every flag that it
 // recommends. With bootstrapping there is no search, so the report shows which limits hold.
-func advise(ctx context.Context, o Options, missed *limitError) error {
+// final is the result of [finalReport].
+func (f Format) advise(
+	ctx context.Context, o spec.Options, missed *judge.LimitError, final *report.Report,
+) error {
 	progress := o.Progress
-	o.Explain, o.Price, o.retry = nil, nil, true
+	o.Explain, o.Price, o.Retry = nil, nil, true
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
-	try := missed.try
-	if r := missed.report; o.RoundCuts != 0 && r != nil && r.Sealed.Moved > 0 {
-		return Problem{
-			"with rounded thresholds, " + missed.what, "raise or omit --round-cuts, bin the columns " +
-				"before training, or accept that with " + o.accepting(r).limitFlags(o),
+	try := missed.Try
+	if o.RoundCuts != 0 && final != nil && final.Sealed.Moved > 0 {
+		return spec.Problem{
+			What: "with rounded thresholds, " + missed.What,
+			Try: "raise or omit --round-cuts, bin the columns before training, or accept that with " +
+				accepting(o, final).LimitFlags(o),
 		}
 	}
 	if o.Sealed {
-		if missed.what = "as a sealed Brain, " + missed.what; missed.share < anotherModel || missed.slow {
-			return Problem{missed.what, sealedAdvice}
+		missed.What = "as a sealed Brain, " + missed.What
+		if missed.Share < judge.AnotherModel || missed.Slow {
+			return spec.Problem{What: missed.What, Try: sealedAdvice}
 		}
 		finer := o
 		if finer.AnswerBits = abi.AnswerBitsMax; o.AnswerBits < finer.AnswerBits {
-			if _, err := attempt(ctx, finer); err == nil {
-				return Problem{missed.what, fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
+			if _, err := f.attempt(ctx, finer); err == nil {
+				return spec.Problem{What: missed.What, Try: fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
 			}
 		}
 	}
-	if free, flags := o.unforced(); flags != "" {
-		if _, err := attempt(ctx, free); err == nil {
+	if free, flags := unforced(o); flags != "" {
+		if _, err := f.attempt(ctx, free); err == nil {
 			try = append(try, "omit "+flags)
 		}
 	}
 	looser, next := o, missed
 	for range relaxationsMax {
-		if next.report != nil {
-			try = append(try, "accept that with "+looser.accepting(next.report).limitFlags(o))
+		if final != nil {
+			try = append(try, "accept that with "+accepting(looser, final).LimitFlags(o))
 			break
 		}
-		if next.agree != nil {
-			looser.Agree = min(looser.Agree, *next.agree)
+		if next.Agree != nil {
+			looser.Agree = min(looser.Agree, *next.Agree)
 		}
-		looser.MaxError = max(looser.MaxError, next.maxError)
-		_, err := attempt(ctx, looser)
+		looser.MaxError = max(looser.MaxError, next.MaxError)
+		d, err := f.attempt(ctx, looser)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err == nil {
-			try = append(try, "accept that with "+looser.limitFlags(o))
+			try = append(try, "accept that with "+looser.LimitFlags(o))
 			break
 		}
 		if !errors.As(err, &next) {
-			return fmt.Errorf("%s; with looser limits: %w", missed.what, err)
+			return fmt.Errorf("%s; with looser limits: %w", missed.What, err)
 		}
+		final = finalReport(d, looser)
 	}
 	if try == nil {
 		try = []string{"provide more rows, or train a smaller model"}
 	}
-	return Problem{missed.what, strings.Join(try, ", or ")}
+	return spec.Problem{What: missed.What, Try: strings.Join(try, ", or ")}
+}
+
+// finalReport returns the report of a draft that has missed the limits, if other limits would lead
+// to the same Brain. Otherwise it returns nil, as it does without a draft.
+func finalReport(d *draft.Draft, o spec.Options) *report.Report {
+	if d == nil || !o.Bootstrap && o.RoundCuts == 0 {
+		return nil
+	}
+	return d.Report
 }
 
 // accepting returns the options with limits that both the held-out rows and all rows meet.
-func (o Options) accepting(r *Report) Options {
-	numbers := max(r.Same.numberExcess(), r.All.numberExcess()) > 1
-	for _, a := range []agreement{r.Same, r.All} {
+func accepting(o spec.Options, r *report.Report) spec.Options {
+	numbers := max(r.Same.NumberExcess(), r.All.NumberExcess()) > 1
+	for _, a := range []judge.Agreement{r.Same, r.All} {
 		// MaxError replaces the limits of all numbers, including those that hold.
-		met := a.refusal(0)
+		met := a.Refusal(0)
 		if numbers {
-			o.MaxError = max(o.MaxError, met.maxError)
+			o.MaxError = max(o.MaxError, met.MaxError)
 		}
-		if met.agree != nil {
-			o.Agree = min(o.Agree, *met.agree)
+		if met.Agree != nil {
+			o.Agree = min(o.Agree, *met.Agree)
 		}
 	}
 	return o
 }
 
 // unforced returns the options without those that can cost accuracy, and their flags.
-func (o Options) unforced() (Options, string) {
+func unforced(o spec.Options) (spec.Options, string) {
 	var flags []string
-	if o.Edges == EdgesData && !o.Sealed {
+	if o.Edges == spec.EdgesData && !o.Sealed {
 		o.Edges, flags = "", append(flags, "--edges")
 	}
 	if o.Degree != 0 {
@@ -103,16 +122,4 @@ func (o Options) unforced() (Options, string) {
 		o.Params, flags = "", append(flags, "--params")
 	}
 	return o, strings.Join(flags, " and ")
-}
-
-// limitFlags returns the flags that set the limits in which o differs from given.
-func (o Options) limitFlags(given Options) string {
-	var flags []string
-	if o.Agree != given.Agree {
-		flags = append(flags, "--agree "+number(o.Agree))
-	}
-	if o.MaxError != given.MaxError {
-		flags = append(flags, "--max-error "+number(o.MaxError))
-	}
-	return strings.Join(flags, " ")
 }

@@ -1,11 +1,14 @@
 package importer
 
 import (
-	"bytes"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/draft"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
@@ -14,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/nativerun"
+	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
@@ -28,35 +32,29 @@ func Must[T any](v T, err error) T {
 // share of their bound.
 func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	t.Helper()
-	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(newTwin(d.draft))
-	parsed := Must(hostcall.ParseRequest(w.manifest, request))
-	run := Must(hostcall.NewEncode(abi.Digest{}, w.manifest, nil, parsed))
-	Must(0, nativerun.Run(run, w.encoder, brain.RunEncode))
-	p, blob, options, err := d.draft.program()
+	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(draft.NewTwin(d.examined))
+	parsed := Must(hostcall.ParseRequest(w.Manifest, request))
+	run := Must(hostcall.NewEncode(abi.Digest{}, w.Manifest, nil, parsed))
+	Must(0, nativerun.Run(run, follow.New(d.examined.Recipe.Text), brain.RunEncode))
+	p, blob, options, err := d.examined.Program()
 	c := Must(squeeze.CompileWith(Must(p, err), blob, encode.New(), options))
 	secret := Must(lattigo.GenerateSecret(p.Params, random))
 	set := Must(lattigo.GenerateKeysFor(ctx, secret, c.Plan.KeyNeed(), random, nil))
-	x := Must(run.Inputs())[inputVector]
+	x := Must(run.Inputs())[inputs.VectorName]
 	in := Must(lattigo.EncryptVector(secret, c.Plan.Inputs[0], x, random))
 	engine := Must(native.New(native.Options{}))
 	plan, keys := Must(engine.LoadPlan(ctx, c)), Must(engine.LoadKeys(ctx, set))
 	out := Must(fhe.Execute(ctx, plan, keys, in, fhe.RunOptions{}))
 	scores := Must(lattigo.DecryptVector(secret, c.Plan.Outputs[0], out[0]))
-	addScaled(scores, -1, Must(w.results(request))[scoreVector])
-	return most(scores) / scoreSize
+	num.AddScaled(scores, -1, Must(w.Results(request))[draft.ScoreVector])
+	return num.MaxAbs(scores) / draft.ScoreSize
 }
 
 // UpperEnds returns the upper end of each column's range.
 func UpperEnds(model, table []byte) (ends []float64) {
-	for _, col := range Must(readTable(table, Must(onnx.Read(model)), Options{})).client.columns {
-		ends = append(ends, col.high)
+	t := Must(inputs.ReadTable(table, Must(onnx.Read(model)), spec.Options{}))
+	for _, col := range t.Client.Columns {
+		ends = append(ends, col.High)
 	}
 	return ends
-}
-
-// CheckModel finishes a network whose weights have that many tensors and bytes.
-func CheckModel(tensors, length int) error {
-	var w writer
-	w.tensors, w.blob = make([]abi.Tensor, tensors), *bytes.NewBuffer(make([]byte, length))
-	return w.deepNetwork(&deepNetwork{layers: []*deepLayer{{}}})
 }

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // oneLayer returns the options for a network with one hidden layer, whose inputs are within ±3.
-func oneLayer(t *testing.T, activation func(p *plane, x string) string) importer.Options {
+func oneLayer(t *testing.T, activation func(p *plane, x string) string) spec.Options {
 	t.Helper()
 	p := &plane{}
 	y := p.dense(activation(p, p.dense("X", []float32{1, 0.5, -0.5, 1}, 0, 0)), []float32{1, 2}, 0)
@@ -61,7 +61,7 @@ func TestDeepAdvice(t *testing.T) {
 func TestDeepHint(t *testing.T) {
 	t.Parallel()
 	o := deepOptions(t, "gru")
-	o.Params, o.Pool = "ckks-13", importer.PoolAverage
+	o.Params, o.Pool = "ckks-13", spec.PoolAverage
 	_, err := importer.Convert(t.Context(), o)
 	wantRefusal(t, err, "pass --bootstrap without --pool and --params")
 
@@ -95,13 +95,4 @@ func TestDeepFeatureRanges(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
 	}
-}
-
-func TestDeepModelSize(t *testing.T) {
-	t.Parallel()
-	if err := importer.CheckModel(abi.TensorsMax, abi.ModelBytesMax); err != nil {
-		t.Error(err)
-	}
-	wantRefusal(t, importer.CheckModel(abi.TensorsMax+1, 0), "packed weights exceed")
-	wantRefusal(t, importer.CheckModel(1, abi.ModelBytesMax+1), "packed weights exceed")
 }

@@ -18,6 +18,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -71,9 +74,9 @@ func TestSharedModels(t *testing.T) {
 // checkSharedModel tests one model, and returns its cells of the table.
 func checkSharedModel(t *testing.T, dir string, encrypted int) string {
 	name := filepath.Base(dir)
-	o := importer.Options{
+	o := spec.Options{
 		Model: filepath.Join(dir, "model.onnx"), Data: filepath.Join(dir, "rows.csv"), Name: name,
-		Out: t.TempDir(), Agree: importer.DefaultAgree,
+		Out: t.TempDir(), Agree: spec.DefaultAgree,
 	}
 	r, err := importer.Import(t.Context(), o)
 	if cause := refusedModels[name]; cause != "" {
@@ -128,7 +131,7 @@ type laterRows struct {
 }
 
 // readLater reads a model's later rows, or the rows of the import if it has no others.
-func readLater(t *testing.T, dir string, o importer.Options, m *abi.Manifest) laterRows {
+func readLater(t *testing.T, dir string, o spec.Options, m *abi.Manifest) laterRows {
 	data, expected := filepath.Join(dir, "later.csv"), filepath.Join(dir, "later-expected.csv")
 	if _, err := os.Stat(data); err != nil {
 		data, expected = o.Data, filepath.Join(dir, "expected.csv")
@@ -172,7 +175,7 @@ func (o outcome) String() string {
 
 // compare asks the first n rows, and fails the test if the answers contradict the report's bounds.
 func (l laterRows) compare(
-	t *testing.T, r *importer.Report, n int, ask func([]byte) (client.Answer, error),
+	t *testing.T, r *report.Report, n int, ask func([]byte) (client.Answer, error),
 ) outcome {
 	o, beyond := outcome{rows: min(n, len(l.rows))}, make(map[string]int)
 	for i, row := range l.rows[:o.rows] {
@@ -208,7 +211,7 @@ func (l laterRows) compare(
 		}
 	}
 	check := func(what string, count int, share float64) {
-		if importer.AtLeast(count, max(o.rows, l.population), share) < 1e-3 {
+		if num.ChanceAtLeast(count, max(o.rows, l.population), share) < 1e-3 {
 			t.Errorf("%d of %d rows %s, but the report bounds their share by %g", count, o.rows, what,
 				share)
 		}
@@ -224,7 +227,7 @@ func (l laterRows) compare(
 }
 
 // serve registers a Brain on a new node, and returns a function that asks it encrypted.
-func serve(t *testing.T, r *importer.Report) func([]byte) (client.Answer, error) {
+func serve(t *testing.T, r *report.Report) func([]byte) (client.Answer, error) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

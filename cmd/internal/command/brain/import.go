@@ -18,6 +18,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
@@ -105,7 +107,7 @@ docs/other-uses/transformers.md.
 For details, see docs/offer/import.md.`
 
 func newBrainImport(env *cli.Env) *cobra.Command {
-	var o importer.Options
+	var o spec.Options
 	var explain, oneRound bool
 	c := &cobra.Command{
 		Use:         "import {MODEL.onnx --data ROWS.csv | TARIFF | OWNER/NAME | DIRECTORY}",
@@ -122,7 +124,9 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 			if oneRound {
 				return importOneRound(env, c, args[0], o)
 			}
-			if err := importer.OtherFormat(args[0]); err != nil {
+
+			format, err := importer.FormatOf(args[0])
+			if err != nil {
 				return usage.Wrap(err)
 			}
 
@@ -135,7 +139,8 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 			if !o.ChooseBits && !o.Sealed {
 				return usage.Errorf("--answer-bits applies only with --sealed")
 			}
-			if err := cmp.Or(checkImportSource(args[0]), checkImport(o)); err != nil {
+			err = cmp.Or(checkImportSource(args[0]), checkImport(o, format.IsAdditive()))
+			if err != nil {
 				return err
 			}
 
@@ -155,34 +160,34 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 			defer p.Done()
 
 			o.Compiler, o.Progress = cli.CompilerCommand(), cli.LoggedSteps(env, p, time.Now)
-			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
+			o.Price = func(compiled *fhe.Compiled, costs *spec.Costs) error {
 				return priceImport(runs, compiled, costs, o.Sealed)
 			}
-			var graph []importer.Operator
+			var graph []spec.Operator
 			if explain {
-				o.Explain = func(g []importer.Operator) { graph = g }
+				o.Explain = func(g []spec.Operator) { graph = g }
 			}
 
-			report, err := importUntilDone(c.Context(), o)
+			result, err := importUntilDone(c.Context(), o)
 			p.Done()
 			if err != nil && c.Context().Err() != nil {
 				return err
 			}
 			if graph != nil && !env.JSON {
-				err = errors.Join(err, env.Printf("%s\n", importer.GraphText(graph)))
+				err = errors.Join(err, env.Printf("%s\n", report.GraphText(graph)))
 			}
 
 			if env.JSON && err != nil {
 				err = errors.Join(err, printRefusedImport(env, err, graph))
 			}
-			if errors.Is(err, importer.ErrModel) || errors.Is(err, onnx.ErrFile) {
+			if errors.Is(err, spec.ErrModel) || errors.Is(err, onnx.ErrFile) {
 				return usage.Wrap(err)
 			}
 			if err != nil {
 				return err
 			}
 
-			return printImport(env, report, graph)
+			return printImport(env, result, graph)
 		},
 	}
 
@@ -192,22 +197,22 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func printImport(env *cli.Env, r *importer.Report, graph []importer.Operator) error {
+func printImport(env *cli.Env, r *report.Report, graph []spec.Operator) error {
 	if !env.JSON {
 		return env.Printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath,
 			r.Sealed != nil))
 	}
 	r.Graph = graph
 	return env.PrintJSON(struct {
-		*importer.Report
+		*report.Report
 
-		Path  string          `json:"module_path"`
-		Lines []importer.Line `json:"lines"`
+		Path  string        `json:"module_path"`
+		Lines []report.Line `json:"lines"`
 	}{r, r.ModulePath, r.Lines()})
 }
 
 // printRefusedImport prints the details of a refusal as JSON, if it has any.
-func printRefusedImport(env *cli.Env, refusal error, graph []importer.Operator) error {
+func printRefusedImport(env *cli.Env, refusal error, graph []spec.Operator) error {
 	details := make(map[string]any)
 	if graph != nil {
 		details["graph"] = graph
@@ -226,27 +231,26 @@ func printRefusedImport(env *cli.Env, refusal error, graph []importer.Operator) 
 
 // importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes
 // take seconds for a large model and cannot be interrupted; they end with the process.
-func importUntilDone(ctx context.Context, o importer.Options) (*importer.Report, error) {
-	var report *importer.Report
+func importUntilDone(ctx context.Context, o spec.Options) (*report.Report, error) {
+	var result *report.Report
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		report, err = importer.Import(ctx, o)
+		result, err = importer.Import(ctx, o)
 		done <- err
 	}()
 
 	select {
 	case err := <-done:
-		return report, err
+		return result, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
 // checkImport refuses invalid flags.
-func checkImport(o importer.Options) error {
-	edges := []string{"", importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
-	isAdditive := importer.IsAdditive(o.Model)
+func checkImport(o spec.Options, isAdditive bool) error {
+	edges := []string{"", spec.EdgesData, spec.EdgesModel, spec.EdgesWalk}
 	switch {
 	case !isAdditive && (len(o.Ranges) > 0 || o.PublicProducts || o.NoReasonCodes):
 		return usage.Errorf(
@@ -256,7 +260,7 @@ func checkImport(o importer.Options) error {
 		return usage.Errorf(
 			"--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
 				"negative")
-	case o.Pool != "" && o.Pool != importer.PoolAverage:
+	case o.Pool != "" && o.Pool != spec.PoolAverage:
 		return usage.Errorf("invalid --pool %.20q: the only choice is average", o.Pool)
 	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
 		return usage.Errorf("invalid --max-error %v: it must be a positive number", o.MaxError)
@@ -278,7 +282,7 @@ func checkImport(o importer.Options) error {
 	case !slices.Contains(edges, o.Edges):
 		return usage.Errorf("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case !slices.Contains([]string{
-		"", importer.OutsideWarn, importer.OutsideRefuse, importer.OutsideClamp,
+		"", spec.OutsideWarn, spec.OutsideRefuse, spec.OutsideClamp,
 	}, o.Outside):
 		return usage.Errorf("invalid --outside %.20q: choose warn, refuse or clamp", o.Outside)
 	}
@@ -286,7 +290,7 @@ func checkImport(o importer.Options) error {
 	return nil
 }
 
-func importFlags(c *cobra.Command, o *importer.Options) {
+func importFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV, xlsx or JSON (required for ONNX)")
 	cli.AddFileFlags(c, &o.Encoding, &o.Sheet)
@@ -302,7 +306,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.StringVarP(&o.Out, "out", "o", ".", "output directory")
 	f.StringSliceVar(&o.Original, "original", nil,
 		"columns with the trained model's own answers (default: compare with the file)")
-	f.Float64Var(&o.Agree, "agree", importer.DefaultAgree,
+	f.Float64Var(&o.Agree, "agree", spec.DefaultAgree,
 		"fraction of rows that must keep their label")
 	f.Float64Var(&o.MaxError, "max-error", 0,
 		"limit on each number's error in 95 % of the rows, in the number's unit")
@@ -324,7 +328,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	tariffImportFlags(c, o)
 }
 
-func tariffImportFlags(c *cobra.Command, o *importer.Options) {
+func tariffImportFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	o.Ranges = make(map[string][2]float64)
 	f.Func("range",
@@ -347,7 +351,7 @@ func tariffImportFlags(c *cobra.Command, o *importer.Options) {
 		"for a sealed PMML scorecard: answer without its reason codes")
 }
 
-func scoreImportFlags(c *cobra.Command, o *importer.Options) {
+func scoreImportFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	f.StringSliceVar(&o.Scores.Columns, "scores", nil,
 		"columns with the production system's scores, which the model must match")
@@ -370,12 +374,12 @@ func scoreImportFlags(c *cobra.Command, o *importer.Options) {
 	f.Lookup("export").Hidden = true
 }
 
-func sealedImportFlags(c *cobra.Command, o *importer.Options) {
+func sealedImportFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.BoolVar(&o.Garbled, "garbled", false,
 		"with --sealed trees: allow fast garbled rows, which are not post-quantum (experimental)")
-	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
+	f.IntVar(&o.AnswerBits, "answer-bits", spec.DefaultAnswerBits,
 		"for a sealed ONNX model: bits of each score, 8 to 16; most models choose from 12 to 16")
 	f.IntVar(&o.Grid, "grid", 0,
 		"with --sealed trees: approximate them with this many comparisons, up to 4096 (default: exact)")
@@ -393,7 +397,7 @@ func sealedImportFlags(c *cobra.Command, o *importer.Options) {
 			if err != nil || len(fields) < 2 {
 				return errors.New("write a name and its columns, as in 'Size of the loan,amount,term'")
 			}
-			o.Reasons = append(o.Reasons, importer.Reason{Name: fields[0], Columns: fields[1:]})
+			o.Reasons = append(o.Reasons, spec.Reason{Name: fields[0], Columns: fields[1:]})
 			return nil
 		})
 
@@ -414,7 +418,7 @@ func sealedImportFlags(c *cobra.Command, o *importer.Options) {
 
 // priceImport adds what a run takes on this machine.
 func priceImport(
-	runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs, sealed bool,
+	runs *estimate.Runs, compiled *fhe.Compiled, costs *spec.Costs, sealed bool,
 ) error {
 	predict := runs.Predict
 	if sealed {

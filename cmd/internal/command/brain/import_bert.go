@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/bert/oneround"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli/models"
@@ -47,7 +47,7 @@ func withEmbeddingFlags(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
+func checkOneRound(c *cobra.Command, source string, o spec.Options) error {
 	if c.Flags().Changed("labels") {
 		return usage.Errorf(
 			"with --one-round, the labels are id2label in the model's config.json: edit " +
@@ -73,11 +73,11 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 		return usage.Errorf("with --one-round, --columns and --label each name one column")
 	}
 
-	return checkImport(o)
+	return checkImport(o, false)
 }
 
 // importOneRound is `brain import --one-round`.
-func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Options) error {
+func importOneRound(env *cli.Env, c *cobra.Command, source string, o spec.Options) error {
 	if err := checkOneRound(c, source, o); err != nil {
 		return err
 	}

@@ -11,7 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
@@ -192,7 +193,7 @@ func showResult(ctx context.Context, env *cli.Env, name string, file []byte, f r
 			return err
 		}
 	}
-	var imported *importer.Report
+	var imported *report.Report
 	if model != nil {
 		imported, err = importResult(ctx, env, model, result.Study, f.brain)
 		if err != nil {
@@ -252,11 +253,11 @@ func saveResult(result *verifiedResult, file []byte, f resultFlags) ([]string, e
 
 func importResult(
 	ctx context.Context, env *cli.Env, model *brain.Model, studyID, path string,
-) (*importer.Report, error) {
+) (*report.Report, error) {
 	p := cli.NewProgress(env)
 	defer p.Done()
 
-	imported, err := model.Import(ctx, studyID, importer.Options{
+	imported, err := model.Import(ctx, studyID, spec.Options{
 		Name: filepath.Base(path), Out: filepath.Dir(path),
 		Compiler: cli.CompilerCommand(), Progress: cli.LoggedSteps(env, p, time.Now),
 	})
