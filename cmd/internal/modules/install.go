@@ -18,7 +18,7 @@ type Installation struct {
 }
 
 // Install registers and activates a module, and accepts it in place of an earlier version. It finds
-// the module as [OpenOrShipped] does, and the slot as [SlotFor] does.
+// the module as [OpenOrShipped] does, and the slot as [slotFor] does.
 func Install(
 	ctx context.Context, c *client.Client, file, modelFile string, slot int,
 ) (*Installation, error) {
@@ -33,7 +33,7 @@ func Install(
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
 
-	id, err := SlotFor(ctx, c, manifest.Name, slot)
+	id, err := slotFor(ctx, c, manifest.Name, slot)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func Install(
 	if errors.Is(err, client.ErrRefused) && slot == 0 {
 		// Another process may have taken the slot meanwhile. The retry must open the model again,
 		// because the upload may have read from it.
-		if next, _ := SlotFor(ctx, c, manifest.Name, 0); next > id {
+		if next, _ := slotFor(ctx, c, manifest.Name, 0); next > id {
 			return Install(ctx, c, file, modelFile, slot)
 		}
 	}

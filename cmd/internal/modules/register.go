@@ -20,7 +20,7 @@ func Register(
 ) (*cerberusv1.ModuleVersion, error) {
 	version, err := c.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
-		return nil, fmt.Errorf("%w%s", err, SlotAdvice(ctx, c, id, module))
+		return nil, fmt.Errorf("%w%s", err, slotAdvice(ctx, c, id, module))
 	}
 	if err != nil {
 		return nil, err

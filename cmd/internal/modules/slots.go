@@ -33,9 +33,9 @@ func takenSlots(
 	return own, taken, nil
 }
 
-// SlotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
+// slotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
 // that holds neither a Brain nor a seal.
-func SlotFor(ctx context.Context, c *client.Client, name string, given int) (abi.BrainID, error) {
+func slotFor(ctx context.Context, c *client.Client, name string, given int) (abi.BrainID, error) {
 	if given < 0 || given > abi.BrainsMax {
 		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
 	}
@@ -58,9 +58,9 @@ func SlotFor(ctx context.Context, c *client.Client, name string, given int) (abi
 		client.ErrRefused, abi.BrainsMax)
 }
 
-// SlotAdvice returns a line to append to an error, which names a free slot, if the given one holds
+// slotAdvice returns a line to append to an error, which names a free slot, if the given one holds
 // a seal or a Brain with another name than the module's. Otherwise it returns "".
-func SlotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []byte) string {
+func slotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []byte) string {
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return ""

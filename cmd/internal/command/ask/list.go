@@ -117,7 +117,7 @@ func printScreening(
 		return nil // The command's error says so.
 	case single:
 		return env.Printf("%s\n  %s\n", strings.Join(screening.DescribeAnswer(s, &s.Answers[0]), "\n"),
-			strings.Join(screening.ScreeningNotes(s, env.Verbose), "\n  "))
+			strings.Join(screening.Notes(s, env.Verbose), "\n  "))
 	default:
 		var b strings.Builder
 		for i := range s.Answers {
@@ -127,7 +127,7 @@ func printScreening(
 	}
 
 	err = errors.Join(err, env.NoticeLine(screening.TallyLine(s)))
-	for _, note := range screening.ScreeningNotes(s, env.Verbose) {
+	for _, note := range screening.Notes(s, env.Verbose) {
 		err = errors.Join(err, env.NoticeLine("  "+note))
 	}
 

@@ -64,7 +64,7 @@ func newSqueeze(env *cli.Env) *cobra.Command {
 				Time: func(p *fhe.Compiled) (toolchain.RunTime, error) {
 					return forecast.RunTime(c.Context(), runs, p, measure)
 				},
-				Commit: commitmentOf,
+				Commit: forecast.Commitment,
 			})
 			if errors.Is(err, toolchain.ErrNoPlan) {
 				return usage.Errorf("%v", err)

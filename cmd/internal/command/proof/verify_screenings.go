@@ -37,7 +37,7 @@ func verifyList(ctx context.Context, env *cli.Env, dir, author string) error {
 	var b strings.Builder
 	for _, s := range all {
 		fmt.Fprintf(&b, "verified: %s at %s, %s\n  %s\n", s.Name, s.Time, screening.TallyLine(s),
-			strings.Join(screening.ScreeningNotes(s, false), "\n  "))
+			strings.Join(screening.Notes(s, false), "\n  "))
 		for i := range s.Answers {
 			if a := &s.Answers[i]; a.Status != client.NotListed || env.Verbose {
 				b.WriteString("  " + screening.AnswerLine(s, a, nil))

@@ -68,8 +68,8 @@ func TallyLine(s *client.Screening) string {
 	return line
 }
 
-// ScreeningNotes describes the basis and the cost of the answers.
-func ScreeningNotes(s *client.Screening, verbose bool) []string {
+// Notes describes the basis and the cost of the answers.
+func Notes(s *client.Screening, verbose bool) []string {
 	notes := []string{fmt.Sprintf("edition %d of %s, signed by %s", s.Edition, s.Date, s.Author)}
 	if s.Count(client.NotListed) > 0 || verbose {
 		var rules []string

@@ -1,4 +1,4 @@
-package brain
+package forecast
 
 import (
 	"errors"
@@ -10,9 +10,9 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/prover"
 )
 
-// commitmentOf counts what the prover of a Plan commits to in the newest version of proofs, and
+// Commitment counts what the prover of a Plan commits to in the newest version of proofs, and
 // estimates its time.
-func commitmentOf(plan *fhe.Plan) (*toolchain.Commitment, error) {
+func Commitment(plan *fhe.Plan) (*toolchain.Commitment, error) {
 	s, err := identity.Build(plan, identity.Options{Version: prover.Versions()[0]})
 	if errors.Is(err, identity.ErrBound) {
 		return nil, nil //nolint:nilnil // nil says that the Plan cannot be proven
