@@ -14,7 +14,7 @@ import (
 // namesBytesMax bounds a file of names.
 const namesBytesMax = 16 << 20
 
-// Book are people's names for addresses. They stay on this machine. Several addresses can have one
+// A Book has people's names for addresses. They stay on this machine. Several addresses can have one
 // name.
 type Book map[string]string
 
@@ -80,8 +80,7 @@ func Read(file string) (Book, error) {
 		}
 		if other := list[who.String()]; other != "" && other != name {
 			return nil, usage.Errorf("%s: %w", file,
-				cell.Errorf("%s has two names, %.40q and %.40q; remove one",
-					who, other, name))
+				cell.Errorf("%s has two names, %.40q and %.40q; remove one", who, other, name))
 		}
 
 		list[who.String()] = name

@@ -13,10 +13,10 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// history is a cluster's receipts, oldest first.
-type history []*cerberusv1.Receipt
+// receiptLog is a cluster's receipts, oldest first.
+type receiptLog []*cerberusv1.Receipt
 
-func (h history) list(
+func (h receiptLog) list(
 	_ context.Context, req *cerberusv1.ListReceiptsRequest, each func(*cerberusv1.Receipt) error,
 ) (uint64, error) {
 	for _, r := range slices.Backward(h) {
@@ -34,7 +34,7 @@ func (h history) list(
 
 // randomHistory returns payments among three accounts in the days around begin, and corrections of
 // some, up to a day later. It also counts the corrections from begin on.
-func randomHistory(rnd *rand.Rand, begin time.Time, linked bool) (h history, corrected int) {
+func randomHistory(rnd *rand.Rand, begin time.Time, linked bool) (h receiptLog, corrected int) {
 	account := func() []byte { return (&abi.Address{byte(1 + rnd.IntN(3))})[:] }
 	text := func(micro uint64) string { return typed.Amount(micro).String() }
 	now := begin.Add(-30 * time.Hour)
@@ -131,7 +131,7 @@ func TestExportAgreesWithStatements(t *testing.T) {
 func TestExportOmitsCorrectedPayOfStudies(t *testing.T) {
 	begin := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	owner, site := (&abi.Address{1})[:], (&abi.Address{2})[:]
-	h := history{{
+	h := receiptLog{{
 		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY, EndedMs: begin.UnixMilli(), Payer: owner,
 		Payee: site, Amount: "102", ToMiner: "100", ToFund: "2",
 	}, {
@@ -146,7 +146,7 @@ func TestExportOmitsCorrectedPayOfStudies(t *testing.T) {
 func same(address string) string { return address }
 
 // exported returns the rows of a month, as seen on a machine whose clock is behind log time.
-func exported(t *testing.T, h history, m Month, address []byte) (rows []*Question) {
+func exported(t *testing.T, h receiptLog, m Month, address []byte) (rows []*Question) {
 	t.Helper()
 	e := &Export{Receipts: h.list, Name: same}
 	err := e.Days(t.Context(), &cerberusv1.ListReceiptsRequest{Address: address}, m,
@@ -161,7 +161,7 @@ func exported(t *testing.T, h history, m Month, address []byte) (rows []*Questio
 }
 
 // net returns an account's earnings less its payments, according to the rows of an export.
-func net(t *testing.T, h history, rows []*Question, who abi.Address) Quantity {
+func net(t *testing.T, h receiptLog, rows []*Question, who abi.Address) Quantity {
 	t.Helper()
 	sum := Quantity("0")
 	add := func(whose bool, q Quantity, negate bool) {

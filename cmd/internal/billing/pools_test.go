@@ -13,7 +13,7 @@ import (
 func TestStatementOfPool(t *testing.T) {
 	who, pool := abi.Address{1}, []byte{9}
 	s := &Statement{Span: Month{time.UnixMilli(0), time.UnixMilli(1)}, who: who}
-	for _, r := range slices.Backward(history{{
+	for _, r := range slices.Backward(receiptLog{{
 		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_ISSUE, Payee: who[:], Amount: "500",
 	}, {
 		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, Brain: 7, Node: pool, Payee: who[:],
@@ -53,7 +53,7 @@ func TestExportOfHalvedShare(t *testing.T) {
 	for validator, taken := range map[byte][]string{
 		miner[0]: {"80", "10"}, owner[0]: {"40", "50"}, third[0]: {"40", "10", "40"},
 	} {
-		h := history{{
+		h := receiptLog{{
 			Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, Brain: 7, Payer: payer, Payee: miner,
 			Owner: owner, Amount: "100", ToMiner: "40", ToValidators: "48", ToOwner: "10", ToFund: "2",
 		}, {

@@ -32,6 +32,26 @@ func PresetTerms(name string) (*cerberusv1.Terms, error) {
 	return nil, usage.Errorf("unknown preset %.20q: choose %s", name, strings.Join(names, ", "))
 }
 
-// PresetVendor names the terms under which an author sells the answers of a seal.
+// PresetName returns the name of the preset that has some terms, or "own".
+func PresetName(t *cerberusv1.Terms) string {
+	terms := ledger.Terms{
+		PaidOn:     ledger.PaidOn(t.GetPaidOn()),
+		Miner:      t.GetMinerShare(),
+		Validators: t.GetValidatorShare(),
+		Owner:      t.GetOwnerShare(),
+		Fund:       t.GetFundShare(),
+		BondPrices: t.GetBondPrices(),
+		Licences:   t.GetLicences(),
+		Transfers:  t.GetTransfers(),
+	}
+
+	for _, p := range Presets() {
+		if p.Terms == terms {
+			return p.Name
+		}
+	}
+	return "own"
+}
+
 // PresetVendor names the terms of a cluster that sells the answers of its own seals.
 const PresetVendor = "vendor"

@@ -17,6 +17,9 @@ const (
 	StateCalls = "calls"
 	// StateCorrected is the state of a row for units that an admin returned to a payer.
 	StateCorrected = "corrected"
+
+	stateDone     = "done"
+	proofAccepted = "accepted"
 )
 
 // Question is a question or a session of calls that ended, or a correction of its payment, as a
@@ -202,12 +205,12 @@ func (e *Export) question(r *cerberusv1.Receipt) *Question {
 	case IsCalls(r):
 		b.State, b.Task = StateCalls, ""
 	case r.GetDone():
-		b.State = "done"
+		b.State = stateDone
 	case r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED:
 		b.State = "cancelled"
 	}
 	if r.GetProven() {
-		b.Proof = "accepted"
+		b.Proof = proofAccepted
 	}
 	_, b.Rows = e.seals.Sold(r)
 	b.Refunded = b.Reason != "" && !IsCalls(r)

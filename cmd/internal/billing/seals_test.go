@@ -23,7 +23,7 @@ func TestSoldRowsAreCountedOnce(t *testing.T) {
 			EndedMs: now.UnixMilli(),
 		}
 	}
-	h := history{
+	h := receiptLog{
 		session(risk, 300, "3", "2.7"), session(risk, 300, "", ""), session(risk, 1, "0.01", "0.009"),
 		session(other, 7, "7", "6.3"),
 	}

@@ -2,7 +2,6 @@ package account
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +17,7 @@ Work is measured as in "cerberus account export", which shows how much a month
 uses. When a budget is exhausted, the account's questions are rejected until the
 next month (UTC). Work done before the budget was set does not count.`
 
-func newAccountBudget(env *cli.Env) *cobra.Command {
+func newBudget(env *cli.Env) *cobra.Command {
 	var (
 		on   string
 		work uint64
@@ -75,41 +74,5 @@ func newAccountBudget(env *cli.Env) *cobra.Command {
 	env.AddWait(c)
 	c.Flags().StringVar(&on, "on", "", "account to charge; use ADDRESS itself to reset")
 	c.Flags().Uint64Var(&work, "monthly-work", 0, "monthly work limit; 0 means no limit")
-	return c
-}
-
-const forgetLong = `Forget erases an address from all of the cluster's receipts, whether it asked,
-paid or was paid. The receipts keep their work and amounts and can still be
-verified. The account's balance is unchanged.
-
-This cannot be undone. Afterwards "cerberus account statement" cannot total the
-address's receipts, so print the statements that you need first.`
-
-func newAccountForget(env *cli.Env) *cobra.Command {
-	var yes bool
-	c := &cobra.Command{
-		Use: "forget ADDRESS", Short: "Erase an address from all receipts (admins)", Long: forgetLong,
-		Example: "  cerberus account forget 0x31…aa",
-		Args:    cobra.ExactArgs(1),
-	}
-
-	c.RunE = func(c *cobra.Command, args []string) error {
-		who, err := abi.ParseAddress(args[0])
-		if err != nil {
-			return usage.Wrap(err)
-		}
-		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			if !yes {
-				conn.Progress.Done()
-				if err := env.Confirm(fmt.Sprintf("permanently erase %s from all receipts?", who)); err != nil {
-					return err
-				}
-			}
-			return conn.EraseNames(ctx, who)
-		})(c, nil)
-	}
-
-	env.AddWait(c)
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return c
 }

@@ -1,21 +1,16 @@
 package account
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/proofs/receipt"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -44,7 +39,7 @@ type plannedCorrection struct {
 	question, result string
 }
 
-func newAccountCorrect(env *cli.Env) *cobra.Command {
+func newCorrect(env *cli.Env) *cobra.Command {
 	var f correctFlags
 	c := &cobra.Command{
 		Use: "correct RECEIPT", Short: "Refund a wrong answer, or reverse an issue of units (admins)",
@@ -62,7 +57,6 @@ func newAccountCorrect(env *cli.Env) *cobra.Command {
 		if f.note == "" {
 			return usage.Errorf("--note is required: give the reason, which is recorded in the new receipt")
 		}
-
 		if err := checkNote(f.note); err != nil {
 			return err
 		}
@@ -98,211 +92,78 @@ func newAccountCorrect(env *cli.Env) *cobra.Command {
 	return c
 }
 
-// plan derives a correction from a receipt that the voters signed, so that no single node chooses
-// its accounts and amounts.
+// plan returns the reversal of an issue, or else the refund of a payment.
 func (f *correctFlags) plan(
 	ctx context.Context, conn *cli.Conn, number uint64,
 ) (*plannedCorrection, error) {
-	b, v, err := verifiedReceipt(ctx, conn, number)
+	const onlyIssues = "%s applies only to an issue of units, which receipt %d is not"
+
+	r, err := billing.FetchReceipt(ctx, conn.Client, number)
+	switch {
+	case err != nil:
+		return nil, err
+	case r.IsIssue():
+		return f.planReversal(ctx, conn, r)
+	case f.amount != "":
+		return nil, usage.Errorf(onlyIssues, "--amount", number)
+	case f.toFund:
+		return nil, usage.Errorf(onlyIssues, "--to-fund", number)
+	}
+
+	req, err := billing.PlanRefund(ctx, conn.Client, r, f.note)
 	if err != nil {
 		return nil, err
 	}
-	if v.Receipt.Kind == receipt.Issue {
-		return f.planReversal(ctx, conn, b, v)
-	}
-	if f.amount != "" {
-		return nil, usage.Errorf("--amount applies only to an issue of units, which receipt %d is not",
-			number)
-	}
-
-	if f.toFund {
-		return nil, usage.Errorf("--to-fund applies only to an issue of units, which receipt %d is not",
-			number)
-	}
-
-	paid := provenReceipt(b.Number, v)
-	reruns, err := rerunPay(paid, func(number uint64) (*cerberusv1.Receipt, error) {
-		_, v, err := verifiedReceipt(ctx, conn, number)
-		if err != nil {
-			return nil, err
-		}
-		return provenReceipt(number, v), nil
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := correction(paid, f.note, reruns...)
-	if err != nil {
-		return nil, err
-	}
-
-	text, back, err := correctionText(req)
-	return &plannedCorrection{
-		req, text, fmt.Sprintf("%s has %s units back", billing.AddressText(req.GetTo()), back),
-	}, err
+	return describeRefund(req)
 }
 
-func verifiedReceipt(
-	ctx context.Context, conn *cli.Conn, number uint64,
-) (*client.Booked, *receipt.Verified, error) {
-	b, err := conn.Booked(ctx, &cerberusv1.GetReceiptRequest{
-		Which: &cerberusv1.GetReceiptRequest_Number{Number: number},
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	v, err := b.Verify(b.Voters)
-	return b, v, err
-}
-
-// rerunPay returns the receipt of the bonded validator that got half of the miner's share of a
-// payment, if there is one. A miner whose own pool confirmed a wrong answer must not keep that.
-func rerunPay(
-	paid *cerberusv1.Receipt, get func(number uint64) (*cerberusv1.Receipt, error),
-) ([]*cerberusv1.Receipt, error) {
-	if paid.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK || paid.GetProven() {
-		return nil, nil
-	}
-
-	next, err := get(paid.GetNumber() + 1)
-	if e, ok := errors.AsType[*client.RPCError](err); ok && e.Reason == "unknown_receipt" {
-		return nil, nil
-	}
-	if err != nil || !billing.IsRerunPay(next) {
-		return nil, err
-	}
-	return []*cerberusv1.Receipt{next}, nil
-}
-
-// planReversal takes back as much of an issue as its recipient has in free units.
 func (f *correctFlags) planReversal(
-	ctx context.Context, conn *cli.Conn, b *client.Booked, v *receipt.Verified,
+	ctx context.Context, conn *cli.Conn, issue *billing.VerifiedReceipt,
 ) (*plannedCorrection, error) {
-	if v.Names == nil {
-		return nil, fmt.Errorf("%w: receipt %d does not identify its recipient: the address was erased",
-			client.ErrRefused, b.Number)
-	}
-
-	from, issued := v.Names.Payee, typed.Amount(v.Receipt.Amount)
-	purse, err := conn.Account(ctx, from)
+	r, err := billing.PlanReversal(ctx, conn.Client, issue)
 	if err != nil {
 		return nil, err
 	}
 
-	free, err := billing.QuantityOf(purse.GetFree()).Units()
-	if err != nil {
-		return nil, err
-	}
-	if free == 0 {
-		return nil, fmt.Errorf("%w: %s has no free units to take back; `cerberus account statement %s` "+
-			"shows whether they were spent or the issue is already reversed", client.ErrRefused, from, from)
-	}
-
-	proof, err := b.Reversal()
-	if err != nil {
-		return nil, err
-	}
-
-	proof.ToFund = f.toFund
-	limit := issued
+	r.ToFund = f.toFund
 	if f.amount != "" {
-		limit, err = cli.ParseTypedAmount(f.amount)
+		r.Limit, err = cli.ParseTypedAmount(f.amount)
 		if err != nil {
 			return nil, usage.Errorf("--amount: %w", err)
 		}
 	}
 
-	amount := min(free, issued, limit)
-	what := fmt.Sprintf("%s of the %s units that receipt %d issued", amount, issued, b.Number)
-	question := fmt.Sprintf("%s loses %s", from, what)
-	if amount < min(issued, limit) {
+	what := fmt.Sprintf("%s of the %s units that receipt %d issued",
+		r.Amount(), r.Issued, issue.Receipt.GetNumber())
+	question := fmt.Sprintf("%s loses %s", r.From, what)
+	if r.FallsShort() {
 		question += "\nIt has no more free units, and the rest cannot be taken back later"
-	} else if amount < issued {
+	} else if r.Amount() < r.Issued {
 		question += "\nThe rest cannot be taken back later"
 	}
 
-	return &plannedCorrection{&cerberusv1.CorrectUnitsRequest{
-		Receipt: b.Number, Note: f.note, Reversal: proof,
-		Takings: []*cerberusv1.Taking{{From: from[:], Amount: amount.String()}},
-	}, question, fmt.Sprintf("%s has returned %s", from, what)}, nil
+	return &plannedCorrection{
+		req:      r.Request(f.note),
+		question: question,
+		result:   fmt.Sprintf("%s has returned %s", r.From, what),
+	}, nil
 }
 
-// correction works out the refund of a payment from its receipt and the result of [rerunPay].
-func correction(
-	r *cerberusv1.Receipt, note string, reruns ...*cerberusv1.Receipt,
-) (*cerberusv1.CorrectUnitsRequest, error) {
-	req := &cerberusv1.CorrectUnitsRequest{Receipt: r.GetNumber(), To: r.GetPayer(), Note: note}
-	refuse := func(why string) (*cerberusv1.CorrectUnitsRequest, error) {
-		return nil, fmt.Errorf("%w: receipt %d %s", client.ErrRefused, r.GetNumber(), why)
-	}
-	switch {
-	case billing.IsForfeit(r):
-		return refuse("is a forfeit, which went to the fund; repay it with `cerberus network issue " +
-			"--from-fund`")
-	case billing.IsRerunPay(r):
-		return refuse(fmt.Sprintf("is a part of the payment in receipt %d; correct that one",
-			r.GetNumber()-1))
-	case !billing.IsWork(r) && !billing.IsStudyPay(r):
-		return refuse("is neither a payment for an answer or in a study nor an issue of units; ask " +
-			"the recipient to send the units back")
-	}
-
-	sums := make(map[string]billing.Quantity)
-	type share struct {
-		who    []byte
-		amount string
-	}
-
-	shares := []share{{r.GetPayee(), r.GetToMiner()}, {r.GetOwner(), r.GetToOwner()}}
-	for _, rerun := range reruns {
-		shares = append(shares, share{rerun.GetPayee(), rerun.GetAmount()})
-	}
-
-	for _, part := range shares {
-		if billing.QuantityOf(part.amount) == "0" {
-			continue
-		}
-		if len(part.who) == 0 {
-			return refuse("does not identify every recipient: addresses were erased")
-		}
-
-		sum := billing.QuantityOf(string(sums[string(part.who)]))
-		if err := sum.Add(billing.Quantity(part.amount)); err != nil {
-			return nil, err
-		}
-
-		sums[string(part.who)] = sum
-	}
-
-	if len(sums) == 0 {
-		return refuse("has nothing to refund: neither the node nor the owner was paid")
-	}
-	if len(req.GetTo()) == 0 {
-		return refuse("does not identify the payer: the address was erased")
-	}
-
-	for who, amount := range sums {
-		req.Takings = append(req.Takings, &cerberusv1.Taking{From: []byte(who), Amount: string(amount)})
-	}
-
-	slices.SortFunc(req.GetTakings(), func(a, b *cerberusv1.Taking) int {
-		return bytes.Compare(a.GetFrom(), b.GetFrom())
-	})
-	return req, nil
-}
-
-// correctionText says what a correction does, and how much comes back.
-func correctionText(
-	req *cerberusv1.CorrectUnitsRequest,
-) (text string, back billing.Quantity, err error) {
-	back = "0"
+// describeRefund says who loses units by a refund, and how many the payer gets back.
+func describeRefund(req *cerberusv1.CorrectUnitsRequest) (*plannedCorrection, error) {
+	var losses strings.Builder
+	back := billing.Quantity("0")
 	for _, t := range req.GetTakings() {
 		if err := back.Add(billing.Quantity(t.GetAmount())); err != nil {
-			return "", "", err
+			return nil, err
 		}
-		text += fmt.Sprintf("%s loses %s units\n", billing.AddressText(t.GetFrom()), t.GetAmount())
+		fmt.Fprintf(&losses, "%s loses %s units\n", billing.AddressText(t.GetFrom()), t.GetAmount())
 	}
-	text += fmt.Sprintf("%s gets %s units back", billing.AddressText(req.GetTo()), back)
-	return text, back, nil
+
+	payer := billing.AddressText(req.GetTo())
+	return &plannedCorrection{
+		req:      req,
+		question: fmt.Sprintf("%s%s gets %s units back", &losses, payer, back),
+		result:   fmt.Sprintf("%s has %s units back", payer, back),
+	}, nil
 }

@@ -22,6 +22,7 @@ Units are the cluster's internal currency: clients pay them for questions, and
 those who answer earn them. A new cluster is free: it has no units and only
 records receipts. Use "cerberus network use" to change that.`
 
+// NewNetwork returns the command "cerberus network".
 func NewNetwork(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "network", Short: "Show or change the cluster's payment rules and unit supply",
@@ -92,9 +93,14 @@ type dayView struct {
 func newNetworkView(n *cerberusv1.GetNetworkResponse) *networkView {
 	day := n.GetDay()
 	v := &networkView{
-		Preset: presetName(n.GetTerms()), Terms: newTermsView(n.GetTerms()), BurnCost: n.GetBurnCost(),
-		StakeCost: n.GetStakeCost(), Brains: n.GetBrains(), Nodes: n.GetNodes(),
-		NodesAlive: n.GetNodesAlive(), Receipts: n.GetReceipts(),
+		Preset:     billing.PresetName(n.GetTerms()),
+		Terms:      newTermsView(n.GetTerms()),
+		BurnCost:   n.GetBurnCost(),
+		StakeCost:  n.GetStakeCost(),
+		Brains:     n.GetBrains(),
+		Nodes:      n.GetNodes(),
+		NodesAlive: n.GetNodesAlive(),
+		Receipts:   n.GetReceipts(),
 		Day: dayView{
 			Tasks: day.GetTasks(), Done: day.GetDone(), Proven: day.GetProven(),
 			LatencyMedian: day.GetLatencyMedianMs(), LatencyP95: day.GetLatencyP95Ms(),
@@ -131,8 +137,8 @@ func (v *networkView) print(env *cli.Env) error {
 
 	day := fmt.Sprintf("%d questions, %d answered, %d proven", v.Day.Tasks, v.Day.Done, v.Day.Proven)
 	if v.Day.Done > 0 {
-		day += fmt.Sprintf("; half of them within %s, 95 of 100 within %s", seconds(v.Day.LatencyMedian),
-			seconds(v.Day.LatencyP95))
+		day += fmt.Sprintf("; half of them within %s, 95 of 100 within %s",
+			seconds(v.Day.LatencyMedian), seconds(v.Day.LatencyP95))
 	}
 
 	lines = append(lines,
@@ -180,82 +186,3 @@ func (b *booksView) lines() [][2]string {
 }
 
 func seconds(ms int64) string { return (time.Duration(ms) * time.Millisecond).String() }
-
-// termsView is the JSON form of the rules for units.
-type termsView struct {
-	// PaidOn is "nothing", "result" or "proof".
-	PaidOn string `json:"paid_on"`
-	// The shares of a price are in hundredths.
-	Miner      uint32 `json:"miner_share"`
-	Validators uint32 `json:"validator_share"`
-	Owner      uint32 `json:"owner_share"`
-	Fund       uint32 `json:"fund_share"`
-	BondPrices uint32 `json:"bond_prices"`
-	Licences   bool   `json:"licences"`
-	Transfers  bool   `json:"transfers"`
-}
-
-func newTermsView(t *cerberusv1.Terms) termsView {
-	return termsView{
-		paidOnWord(t.GetPaidOn()), t.GetMinerShare(), t.GetValidatorShare(), t.GetOwnerShare(),
-		t.GetFundShare(), t.GetBondPrices(), t.GetLicences(), t.GetTransfers(),
-	}
-}
-
-func paidOnWord(p cerberusv1.PaidOn) string {
-	switch p {
-	case cerberusv1.PaidOn_PAID_ON_RESULT:
-		return "result"
-	case cerberusv1.PaidOn_PAID_ON_PROOF:
-		return "proof"
-	default:
-		return "nothing"
-	}
-}
-
-// meaning says what the rules mean for those who ask and those who answer.
-func (v termsView) meaning() []string {
-	if v.PaidOn == "nothing" {
-		return []string{"nothing has a price"}
-	}
-
-	when := "when the answer is there"
-	if v.PaidOn == "proof" {
-		when = "when validators accepted the result"
-	}
-
-	list := []string{
-		"a question's price is paid " + when + ", and given back otherwise", "of 100 units " + v.shares(),
-	}
-	if v.BondPrices > 0 {
-		list = append(list, fmt.Sprintf("a node gets questions with a price while its bond is %d times "+
-			"what it has open", v.BondPrices))
-	}
-	if v.Licences {
-		list = append(list, "a Brain's number takes a licence")
-	}
-
-	if !v.Transfers {
-		list = append(list, "only admins move units")
-	}
-	return list
-}
-
-// shares says who gets how much of 100 units.
-func (v termsView) shares() string {
-	var parts []string
-	for _, s := range []struct {
-		who  string
-		part uint32
-	}{
-		{"the node gets", v.Miner},
-		{"the validators get", v.Validators},
-		{"the Brain's owner gets", v.Owner},
-		{"the fund gets", v.Fund},
-	} {
-		if s.part > 0 {
-			parts = append(parts, fmt.Sprintf("%s %d", s.who, s.part))
-		}
-	}
-	return strings.Join(parts, ", ")
-}

@@ -1,61 +1,111 @@
 package account
 
 import (
-	"strconv"
+	"fmt"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/billing"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// presetName returns the name of the preset with some terms, or "own".
-func presetName(t *cerberusv1.Terms) string {
-	for _, p := range billing.Presets() {
-		if terms, _ := billing.PresetTerms(p.Name); newTermsView(terms) == newTermsView(t) {
-			return p.Name
-		}
-	}
-	return "own"
+// paidOn is the event that makes a price due, as JSON spells it.
+type paidOn string
+
+const (
+	paidOnNothing paidOn = "nothing"
+	paidOnResult  paidOn = "result"
+	paidOnProof   paidOn = "proof"
+)
+
+// termsView is the JSON form of the rules for units.
+type termsView struct {
+	PaidOn paidOn `json:"paid_on"`
+	// The shares of a price are in hundredths.
+	Miner      uint32 `json:"miner_share"`
+	Validators uint32 `json:"validator_share"`
+	Owner      uint32 `json:"owner_share"`
+	Fund       uint32 `json:"fund_share"`
+	BondPrices uint32 `json:"bond_prices"`
+	Licences   bool   `json:"licences"`
+	Transfers  bool   `json:"transfers"`
 }
 
-// shares are the percentages of a price that --shares names.
-type shares struct{ node, validators, owner, fund uint32 }
-
-// parseShares reads values such as "owner=90". A party that is not named gets nothing.
-func parseShares(values []string) (s shares, _ error) {
-	parties := map[string]*uint32{
-		"owner": &s.owner, "author": &s.owner, "node": &s.node, "miner": &s.node,
-		"validators": &s.validators, "fund": &s.fund,
+func newTermsView(t *cerberusv1.Terms) termsView {
+	return termsView{
+		paidOnWord(t.GetPaidOn()), t.GetMinerShare(), t.GetValidatorShare(), t.GetOwnerShare(),
+		t.GetFundShare(), t.GetBondPrices(), t.GetLicences(), t.GetTransfers(),
 	}
-
-	seen := make(map[*uint32]bool)
-	for _, text := range values {
-		name, value, _ := strings.Cut(text, "=")
-		percent, err := strconv.ParseUint(strings.TrimSuffix(value, "%"), 10, 8)
-		share := parties[strings.TrimSpace(name)]
-		if err != nil || share == nil || seen[share] {
-			return s,
-				usage.Errorf("invalid --shares %.40q: name each of owner, node, validators and fund at "+
-					"most once, with a whole percentage, as in owner=80,node=20", text)
-		}
-		*share, seen[share] = uint32(percent), true
-	}
-
-	if sum := s.node + s.validators + s.owner + s.fund; sum != 100 {
-		return s, usage.Errorf("the --shares add up to %d, not to 100", sum)
-	}
-	return s, nil
 }
 
-// apply returns a copy of some terms with these shares.
-func (s shares) apply(t *cerberusv1.Terms) (*cerberusv1.Terms, error) {
-	if t.GetPaidOn() == cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
-		return nil, usage.Errorf("--shares needs terms with prices; name a preset such as vendor")
+func paidOnWord(p cerberusv1.PaidOn) paidOn {
+	switch p {
+	case cerberusv1.PaidOn_PAID_ON_RESULT:
+		return paidOnResult
+	case cerberusv1.PaidOn_PAID_ON_PROOF:
+		return paidOnProof
+	default:
+		return paidOnNothing
 	}
-	return &cerberusv1.Terms{
-		PaidOn: t.GetPaidOn(), MinerShare: s.node, ValidatorShare: s.validators, OwnerShare: s.owner,
-		FundShare: s.fund, BondPrices: t.GetBondPrices(), Licences: t.GetLicences(),
-		Transfers: t.GetTransfers(),
-	}, nil
+}
+
+// meaning says what the rules mean for those who ask and those who answer.
+func (v termsView) meaning() []string {
+	if v.PaidOn == paidOnNothing {
+		return []string{"nothing has a price"}
+	}
+
+	when := "when the answer is there"
+	if v.PaidOn == paidOnProof {
+		when = "when validators accepted the result"
+	}
+
+	list := []string{
+		"a question's price is paid " + when + ", and given back otherwise",
+		"of 100 units " + v.shares(),
+	}
+	if v.BondPrices > 0 {
+		list = append(list, fmt.Sprintf("a node gets questions with a price while its bond is %d times "+
+			"what it has open", v.BondPrices))
+	}
+	if v.Licences {
+		list = append(list, "a Brain's number takes a licence")
+	}
+	if !v.Transfers {
+		list = append(list, "only admins move units")
+	}
+	return list
+}
+
+// shares says who gets how much of 100 units.
+func (v termsView) shares() string {
+	var parts []string
+	for _, s := range []struct {
+		who  string
+		part uint32
+	}{
+		{"the node gets", v.Miner},
+		{"the validators get", v.Validators},
+		{"the Brain's owner gets", v.Owner},
+		{"the fund gets", v.Fund},
+	} {
+		if s.part > 0 {
+			parts = append(parts, fmt.Sprintf("%s %d", s.who, s.part))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// rows are the rules, each with its name.
+func (v termsView) rows() [][2]string {
+	yes := map[bool]string{true: "yes", false: "no"}
+	part := func(n uint32) string { return fmt.Sprintf("%d %%", n) }
+	return [][2]string{
+		{"a price is paid on", string(v.PaidOn)},
+		{"the node's part of it", part(v.Miner)},
+		{"the validators' part", part(v.Validators)},
+		{"the Brain's owner's part", part(v.Owner)},
+		{"the fund's part", part(v.Fund)},
+		{"a bond covers", fmt.Sprintf("%d prices", v.BondPrices)},
+		{"Brains take a licence", yes[v.Licences]},
+		{"accounts send units", yes[v.Transfers]},
+	}
 }

@@ -3,12 +3,10 @@ package account
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -50,24 +48,28 @@ func newNetworkUse(env *cli.Env) *cobra.Command {
 	}
 
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		var terms *cerberusv1.Terms
-		var own *shares
-		if len(args) > 0 {
-			terms, err = billing.PresetTerms(args[0])
-		} else if len(values) == 0 {
-			err = usage.Errorf("name a preset, or give --shares; see `cerberus network use --help`")
-		}
-		if err == nil && len(values) > 0 {
-			own = new(shares)
-			*own, err = parseShares(values)
+		if len(args) == 0 && len(values) == 0 {
+			return usage.Errorf("name a preset, or give --shares; see `cerberus network use --help`")
 		}
 
-		if err != nil {
-			return err
+		var terms *cerberusv1.Terms
+		if len(args) > 0 {
+			terms, err = billing.PresetTerms(args[0])
+			if err != nil {
+				return err
+			}
+		}
+
+		var split *billing.Split
+		if len(values) > 0 {
+			split, err = billing.ParseSplit(values)
+			if err != nil {
+				return err
+			}
 		}
 
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			return useTerms(ctx, env, conn, terms, own, dry)
+			return useTerms(ctx, env, conn, terms, split, dry)
 		})(c, nil)
 	}
 
@@ -78,28 +80,39 @@ func newNetworkUse(env *cli.Env) *cobra.Command {
 	return c
 }
 
-// useTerms sets some terms, or the current ones if those are nil, with own shares unless those are
-// nil.
+// useTerms sets the cluster's terms. Nil terms stand for the current ones, and a nil split keeps
+// their shares.
 func useTerms(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, terms *cerberusv1.Terms, own *shares, dry bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn,
+	terms *cerberusv1.Terms, split *billing.Split, dry bool,
 ) error {
-	now, err := conn.Network(ctx)
-	terms = cmp.Or(terms, now.GetTerms())
-	if err == nil && own != nil {
-		terms, err = own.apply(terms)
-	}
-	if err == nil && !dry {
-		err = conn.SetNetwork(ctx, terms)
-	}
-
+	network, err := conn.Network(ctx)
 	if err != nil {
 		return err
 	}
 
+	before := network.GetTerms()
+	after := cmp.Or(terms, before)
+	if split != nil {
+		after, err = split.Apply(after)
+		if err != nil {
+			return err
+		}
+	}
+
+	if !dry {
+		if err := conn.SetNetwork(ctx, after); err != nil {
+			return err
+		}
+	}
+
 	conn.Progress.Done()
 	return printChange(env, termsChange{
-		Changed: !dry, From: presetName(now.GetTerms()), To: presetName(terms),
-		Before: newTermsView(now.GetTerms()), After: newTermsView(terms),
+		Changed: !dry,
+		From:    billing.PresetName(before),
+		To:      billing.PresetName(after),
+		Before:  newTermsView(before),
+		After:   newTermsView(after),
 	})
 }
 
@@ -139,62 +152,4 @@ func printChange(env *cli.Env, c termsChange) error {
 		lead = "Nothing was changed. It would mean:"
 	}
 	return env.Printf("%s\n  %s\n", lead, strings.Join(c.After.meaning(), "\n  "))
-}
-
-// rows are the rules, each with its name.
-func (v termsView) rows() [][2]string {
-	yes := map[bool]string{true: "yes", false: "no"}
-	part := func(n uint32) string { return fmt.Sprintf("%d %%", n) }
-	return [][2]string{
-		{"a price is paid on", v.PaidOn},
-		{"the node's part of it", part(v.Miner)},
-		{"the validators' part", part(v.Validators)},
-		{"the Brain's owner's part", part(v.Owner)},
-		{"the fund's part", part(v.Fund)},
-		{"a bond covers", fmt.Sprintf("%d prices", v.BondPrices)},
-		{"Brains take a licence", yes[v.Licences]},
-		{"accounts send units", yes[v.Transfers]},
-	}
-}
-
-func newNetworkIssue(env *cli.Env) *cobra.Command {
-	req := &cerberusv1.IssueUnitsRequest{}
-	c := &cobra.Command{
-		Use: "issue ADDRESS AMOUNT", Short: "Issue new units, or units from the fund, to an account " +
-			"(admins)",
-		Example: "  cerberus network issue 0x00000000000000000000000000000000000000aa 500 " +
-			"--note \"budget of 2027\"",
-		Args: cobra.ExactArgs(2),
-	}
-
-	c.RunE = func(c *cobra.Command, args []string) error {
-		to, err := abi.ParseAddress(args[0])
-		if err != nil {
-			return usage.Wrap(err)
-		}
-
-		req.Amount, err = amountSome(args[1])
-		if err != nil {
-			return err
-		}
-		if err := checkNote(req.GetNote()); err != nil {
-			return err
-		}
-
-		req.To = to[:]
-		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			receipt, err := conn.IssueUnits(ctx, req)
-			if err != nil {
-				return err
-			}
-			conn.Progress.Done()
-			return env.PrintReceiptLine(receipt, "%s has %s units more", to, req.GetAmount())
-		})(c, nil)
-	}
-
-	env.AddWait(c)
-	c.Flags().StringVar(&req.Note, "note", "", "note to record in the receipt")
-	c.Flags().BoolVar(&req.FromFund, "from-fund", false,
-		"pay from the fund instead of creating units")
-	return c
 }

@@ -21,7 +21,7 @@ the current balance that the cluster reports. If they differ, it prints no
 statement and exits with status 4. If the oldest receipts have been pruned, the
 opening balance is derived from the current one, and the statement says so.`
 
-func newAccountStatement(env *cli.Env) *cobra.Command {
+func newStatement(env *cli.Env) *cobra.Command {
 	var which string
 	c := &cobra.Command{
 		Use: "statement [ADDRESS]", Short: "Print an account's monthly statement",

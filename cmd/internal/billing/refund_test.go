@@ -1,4 +1,4 @@
-package account
+package billing
 
 import (
 	"bytes"
@@ -7,7 +7,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -38,7 +37,7 @@ func TestRerunPay(t *testing.T) {
 	}
 }
 
-func TestReceiptsOfPools(t *testing.T) {
+func TestRefundOfPools(t *testing.T) {
 	task := &cerberusv1.Receipt{
 		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, Number: 4, Brain: 7, Payer: []byte{1},
 		Payee: []byte{2}, Amount: "100", ToMiner: "40", ToValidators: "60",
@@ -51,46 +50,29 @@ func TestReceiptsOfPools(t *testing.T) {
 		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_FORFEIT, Brain: 7, Node: []byte{9},
 		Payer: []byte{2}, Amount: "10", ToFund: "10",
 	}
-	req, err := correction(task, "", rerun)
+
+	req, err := refund(task, "", rerun)
 	if err != nil || len(req.GetTakings()) != 1 || req.GetTakings()[0].GetAmount() != "80" {
 		t.Errorf("a miner with its own validator returns %v, %v; want 80 units", req, err)
 	}
-	for r, want := range map[*cerberusv1.Receipt]struct{ fix, units string }{
-		rerun:   {"in receipt 4", "40, for checking"},
-		forfeit: {"--from-fund", "10, from the pool's bond"},
-	} {
-		if _, err := correction(r, ""); err == nil || !strings.Contains(err.Error(), want.fix) {
-			t.Errorf("got %v, want an error with %q", err, want.fix)
-		}
-		var out strings.Builder
-		env := new(cli.Env)
-		env.Out = &out
-		if err := printReceipt(env, newReceiptView(r)); err != nil {
-			t.Fatal(err)
-		}
-		for _, text := range []string{"Brain    7", "pool     0x09", want.units} {
-			if !strings.Contains(out.String(), text) {
-				t.Errorf("%q is not in:\n%s", text, &out)
-			}
+
+	for r, fix := range map[*cerberusv1.Receipt]string{rerun: "in receipt 4", forfeit: "--from-fund"} {
+		if _, err := refund(r, ""); err == nil || !strings.Contains(err.Error(), fix) {
+			t.Errorf("got %v, want an error with %q", err, fix)
 		}
 	}
 }
 
-func TestReceiptOfAStudysPay(t *testing.T) {
+func TestRefundOfAStudysPay(t *testing.T) {
 	owner, site, study := abi.Address{1}, abi.Address{2}, abi.Digest{3}
-	r := &cerberusv1.Receipt{
+	req, err := refund(&cerberusv1.Receipt{
 		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY, ModuleDigest: study[:], Payer: owner[:],
 		Payee: site[:], Amount: "102", ToMiner: "100", ToFund: "2",
-	}
-	v := newReceiptView(r)
-	if got := v.amountText(); got != "102: 100 to the contributor, 2 to the fund" ||
-		v.Study != study.String() || v.Module != "" {
-		t.Errorf("the receipt shows %q and %+v", got, v)
-	}
-	req, err := correction(r, "")
+	}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if takings := req.GetTakings(); len(takings) != 1 || takings[0].GetAmount() != "100" ||
 		!bytes.Equal(takings[0].GetFrom(), site[:]) || !bytes.Equal(req.GetTo(), owner[:]) {
 		t.Errorf("its correction is %v", req)

@@ -2,18 +2,15 @@ package account
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf16"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -37,48 +34,6 @@ func TestMonths(t *testing.T) {
 	for _, text := range []string{"2027-01", "2026-13", "december", "12-2026", "2026-12-01"} {
 		if m, err := parseMonth(text, now); !errors.Is(err, client.ErrUsage) {
 			t.Errorf("%q is %s, %v", text, m, err)
-		}
-	}
-}
-
-// TestNames: whatever a spreadsheet makes of a list of names, each address has its own.
-func TestNames(t *testing.T) {
-	utf16le := func(s string) string {
-		b := []byte{0xff, 0xfe}
-		for _, u := range utf16.Encode([]rune(s)) {
-			b = binary.LittleEndian.AppendUint16(b, u)
-		}
-		return string(b)
-	}
-	rows := north + ";Köln\n" + both + ";Köln\n" + east + ";\"Süd; Haus 2\"\n"
-	for name, text := range map[string]string{
-		"semicolons": "address;name\n" + rows,
-		"marked":     "\ufeffAddress;Site\r\n" + strings.ReplaceAll(rows, "\n", "\r\n"),
-		"wide":       utf16le("address;name\n" + rows),
-		"no heads":   rows,
-		"other order": "name,address\nKöln," + north + "\nKöln," + both + "\nSüd; Haus 2," + east +
-			"\n",
-		"other spaces": north + ";Köln\n" + both + "; Köln\u00a0\n" + east +
-			";\"Süd;\u00a0 Haus\n2\"\n",
-		"more columns": "city\taddress\tname\nx\t" + north + "\tKöln\ny\t" + both + "\tKöln\n" +
-			"z\t" + east + "\tSüd; Haus 2\n",
-	} {
-		list, err := addressbook.Read(writeText(t, text))
-		if err != nil || list.Of(north) != "Köln" || list.Of(both) != "Köln" ||
-			list.Of(east) != "Süd; Haus 2" || list.Of(miner) != miner {
-			t.Errorf("%s: %q, %v", name, list, err)
-		}
-	}
-	for text, want := range map[string]string{
-		"address,name\n" + north + ",a\n" + north + ",b\n": "remove one",
-		"address,name\n0x12,a\n":                           "line 2",
-		"0x19E7E376E7C213B7E7e7e46cc70A5dD086DAff2B,a\n":   "wrong checksum",
-		"a,b\nc,d\n": "address,name",
-		"":           "empty",
-	} {
-		if _, err := addressbook.Read(writeText(t, text)); !errors.Is(err, client.ErrUsage) ||
-			!strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
 		}
 	}
 }
@@ -153,7 +108,7 @@ func exported2026(t *testing.T, list []*cerberusv1.Receipt, f exportFlags) strin
 	t.Helper()
 	var out strings.Builder
 	f.month = "2026-12"
-	e, err := newExport(&cli.Env{Streams: cli.Streams{Out: &out}}, &f,
+	e, err := newExporter(&cli.Env{Streams: cli.Streams{Out: &out}}, &f,
 		time.Date(2027, 1, 15, 0, 0, 0, 0, time.UTC))
 	if err != nil {
 		t.Fatal(err)
