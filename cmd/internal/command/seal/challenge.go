@@ -5,9 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,7 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
-const sealChallengeLong = `Challenge writes a request that the author of sealed trees answers with
+const challengeLong = `Challenge writes a request that the author of sealed trees answers with
 "cerberus seal prove". ROWS is a table, and SCORES its result from "cerberus ask
 --out". They can also be the JSON bodies of one call to "cerberus serve" and of
 its reply. An exam needs --all and no SCORES.
@@ -45,12 +42,12 @@ type challenger struct {
 	author               abi.Address
 }
 
-func newSealChallenge(env *cli.Env) *cobra.Command {
+func newChallenge(env *cli.Env) *cobra.Command {
 	f := &challenger{Env: env}
 	c := &cobra.Command{
 		Use:   "challenge NAME ROWS [SCORES]",
 		Short: "Ask a vendor to prove the scores of some rows (clients)",
-		Long:  sealChallengeLong, Args: cobra.RangeArgs(2, 3),
+		Long:  challengeLong, Args: cobra.RangeArgs(2, 3),
 		Example: "  cerberus seal challenge risk known.csv known-scores.csv\n" +
 			"  cerberus seal challenge risk today.csv scores.csv --row 17 --excerpt dispute",
 	}
@@ -93,6 +90,14 @@ type challenged struct {
 	client.Selection
 }
 
+// disclosureText says what the author of a Brain learns from the request.
+func (r *challenged) disclosureText(brain string) string {
+	return fmt.Sprintf("the request discloses %d of %d rows to %s, the author of %s, who may be able "+
+		"to identify them\n  rows     %s\n  columns  %s",
+		len(r.Rows), r.TableRows, r.Author, brain,
+		audit.Ranges(r.Rows), display.Plain(strings.Join(r.Columns, ", ")))
+}
+
 func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores string) error {
 	files, err := auditfiles.Open(ctx, rows, scores)
 	defer files.Close()
@@ -100,7 +105,9 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 		return err
 	}
 
-	m, err := f.openModel(ctx, conn, ref, files.Module(ctx))
+	m, err := files.OpenModel(ctx, conn.Client, auditfiles.Version{
+		Ref: ref, Author: f.author, ModuleFile: f.module,
+	})
 	if err != nil {
 		return err
 	}
@@ -136,12 +143,7 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 	}
 
 	r.Columns = m.Columns(table.Rows)
-	if err := agree(f.Env, conn, f.yes,
-		fmt.Sprintf("the request discloses %d of %d rows to %s, the author "+
-			"of %s, who may be able to identify them\n  rows     %s\n  columns  %s", len(r.Rows),
-			r.TableRows,
-			m.Author,
-			m.Name(), audit.Ranges(r.Rows), display.Plain(strings.Join(r.Columns, ", ")))); err != nil {
+	if err := agree(f.Env, conn, f.yes, r.disclosureText(m.Name())); err != nil {
 		return err
 	}
 
@@ -152,80 +154,42 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 		return err
 	}
 
-	if err := errors.Join(userfile.Create(r.File, file, 0o600), f.writeExcerpt(excerpt)); err != nil {
+	err = userfile.Create(r.File, file, 0o600)
+	if f.excerpt != "" {
+		err = errors.Join(err, auditfiles.WriteExcerpt(f.excerpt, excerpt))
+	}
+	if err != nil {
 		return err
-	} else if f.JSON {
+	}
+
+	if f.JSON {
 		return f.PrintJSON(r)
 	}
-
 	return f.Printf("wrote %s (%s), request %.19s by %s\nSend it to the vendor, who answers with "+
-		"`cerberus seal prove`.\n", display.Plain(r.File), display.Kilobytes(int64(len(file))), r.Request,
-		r.Requester)
+		"`cerberus seal prove`.\n",
+		display.Plain(r.File), display.Kilobytes(int64(len(file))), r.Request, r.Requester)
 }
 
-// openModel opens the version that the flags or the scores name, and otherwise the current one.
-func (f *challenger) openModel(
-	ctx context.Context, conn *cli.Conn, ref, scored string,
-) (*client.CommittedModel, error) {
-	if f.module == "" {
-		if _, err := abi.ParseDigest(scored); err == nil && !strings.Contains(ref, "@") {
-			ref += "@" + scored
-		}
-		return conn.OpenCommitted(ctx, ref, client.SealOptions{Author: f.author})
+// selection returns the rows that --all, --row or --sample selects.
+func (f *challenger) selection(ctx context.Context, t *audit.Table) (client.Selection, error) {
+	if f.all {
+		return t.SelectAll(ctx)
+	}
+	if f.rows == nil {
+		return t.SelectSample(ctx, f.sample)
 	}
 
-	module, err := userfile.Read(f.module, abi.ModuleBytesMax)
-	if err != nil {
-		return nil, err
-	}
-
-	// The file may come from the vendor, so the buyer's own records must identify it.
-	_, pin, _ := strings.Cut(ref, "@")
-	if f.author.IsZero() || cmp.Or(pin, scored) != abi.SumDigest(module).String() {
-		return nil,
-			usage.Errorf("--module needs --author, and must have the digest in the scores' column " +
-				"\"module\" or in NAME@DIGEST")
-	}
-	return conn.LoadCommitted(ctx, module, f.author)
-}
-
-func (f *challenger) selection(
-	ctx context.Context, t *audit.Table,
-) (s client.Selection, err error) {
-	s = client.Selection{TableRows: t.Rows.Len(), Sampled: f.rows == nil && !f.all}
+	var numbers []int
 	for _, text := range f.rows {
 		first, last, err := input.RowRange(text)
 		if err != nil {
-			return s, err
+			return client.Selection{}, err
 		}
+
+		// One row more than the limit suffices to refuse a huge range.
 		for i := range min(last-first, certificate.RowsMax) + 1 {
-			s.Rows = append(s.Rows, first+i)
+			numbers = append(numbers, first+i)
 		}
 	}
-
-	if s.Sampled {
-		s.Rows, err = t.Sample(ctx, f.sample)
-	} else if f.all {
-		s.Rows, err = t.Sample(ctx, certificate.RowsMax+1)
-	}
-
-	slices.Sort(s.Rows)
-	s.Rows = slices.Compact(s.Rows)
-	if err == nil && (s.Rows == nil || len(s.Rows) > certificate.RowsMax) {
-		err = usage.Errorf("a request has 1 to %d rows; select them with --sample or --row",
-			certificate.RowsMax)
-	}
-	return s, err
-}
-
-func (f *challenger) writeExcerpt(e *audit.Excerpt) error {
-	if f.excerpt == "" {
-		return nil
-	}
-	rows, scores, err := e.Files()
-	if err = cmp.Or(err, os.Mkdir(f.excerpt, 0o700)); err != nil {
-		return err
-	}
-	return errors.Join(userfile.Create(filepath.Join(f.excerpt, "rows.jsonl"), rows, 0o600),
-		userfile.Create(filepath.Join(f.excerpt, "scores.jsonl"), scores, 0o600))
+	return t.Select(numbers)
 }

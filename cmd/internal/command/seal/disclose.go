@@ -14,15 +14,15 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-const sealDiscloseLong = `Disclose records in your --home that the vendor of a sealed Brain knows the rows
+const discloseLong = `Disclose records in your --home that the vendor of a sealed Brain knows the rows
 of a table, for example after a dispute. "cerberus ask --controls" then never
 uses them, because a member could recognise them. No row is sent.`
 
-func newSealDisclose(env *cli.Env) *cobra.Command {
+func newDisclose(env *cli.Env) *cobra.Command {
 	var f cli.RowFlags
 	c := &cobra.Command{
 		Use: "disclose NAME FILE", Short: "Exclude rows that a vendor knows from your controls (clients)",
-		Long: sealDiscloseLong, Args: cobra.ExactArgs(2),
+		Long: discloseLong, Args: cobra.ExactArgs(2),
 		Example: "  cerberus seal disclose risk disputed.csv",
 	}
 
@@ -53,7 +53,9 @@ func newSealDisclose(env *cli.Env) *cobra.Command {
 
 		if err := errors.Join(env.NoticeTable(table), conn.Disclose(requests)); err != nil {
 			return err
-		} else if env.JSON {
+		}
+
+		if env.JSON {
 			return env.PrintJSON(map[string]int{"rows": len(requests)})
 		}
 		return env.Printf("%s will never serve as controls\n", display.Counted(len(requests), "row"))

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// sealPool is the word for the pool of a seal in --allow and in the output.
-	sealPool = "anybody"
-	// sealDaysMax bounds --valid.
-	sealDaysMax = 3650
+	// poolWord is the word for the pool of a seal in --allow and in the output.
+	poolWord = "anybody"
+	// validDaysMax bounds --valid.
+	validDaysMax = 3650
 )
 
-// sealFlags are the flags of "seal publish" and "seal set".
-type sealFlags struct {
+// termsFlags are the flags of "seal publish" and "seal set".
+type termsFlags struct {
 	name, valid, price string
 	quotasFrom         string
 	versionOf          string
@@ -31,7 +31,7 @@ type sealFlags struct {
 	allowCopy          bool
 }
 
-func (f *sealFlags) add(c *cobra.Command) {
+func (f *termsFlags) add(c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringSliceVar(&f.members, "member", nil,
 		"`address` of a node that holds the secret; repeat it for all of them, up to 7")
@@ -55,7 +55,7 @@ func addAllowCopy(c *cobra.Command, allow *bool) {
 }
 
 // parse returns the terms, or a usage error.
-func (f *sealFlags) parse() (client.SealTerms, error) {
+func (f *termsFlags) parse() (client.SealTerms, error) {
 	terms := client.SealTerms{
 		Name: f.name, Brain: abi.BrainID(f.brain), AllowCopy: f.allowCopy,
 		Allow: map[abi.Address]uint64{}, QuotasFrom: f.quotasFrom, VersionOf: f.versionOf,
@@ -64,7 +64,7 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 	for _, text := range f.members {
 		member, err := abi.ParseAddress(text)
 		if err != nil {
-			return terms, usage.Wrap(fmt.Errorf("--member: %w", err))
+			return terms, usage.Errorf("--member: %w", err)
 		}
 		terms.Members = append(terms.Members, member)
 	}
@@ -73,19 +73,18 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 	for _, text := range f.allow {
 		who, value, _ := strings.Cut(text, "=")
 		if seen[strings.ToLower(who)] {
-			return terms, usage.Wrap(fmt.Errorf("--allow names %s twice", who))
+			return terms, usage.Errorf("--allow names %s twice", who)
 		}
 		seen[strings.ToLower(who)] = true
 		if err := addQuota(&terms, who, value); err != nil {
-			return terms, usage.Wrap(fmt.Errorf("--allow %s: %w", text, err))
+			return terms, usage.Errorf("--allow %s: %w", text, err)
 		}
 	}
 
 	if f.valid != "" {
 		days, err := strconv.ParseUint(strings.TrimSuffix(f.valid, "d"), 10, 16)
-		if err != nil || days == 0 || days > sealDaysMax {
-			return terms, usage.Wrap(fmt.Errorf("--valid %s: give 1 to %d days, such as 40d", f.valid,
-				sealDaysMax))
+		if err != nil || days == 0 || days > validDaysMax {
+			return terms, usage.Errorf("--valid %s: give 1 to %d days, such as 40d", f.valid, validDaysMax)
 		}
 		terms.Valid = time.Duration(days) * 24 * time.Hour
 	}
@@ -93,7 +92,7 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 	if f.price != "" {
 		price, err := cli.ParseTypedAmount(f.price)
 		if err != nil {
-			return terms, usage.Wrap(fmt.Errorf("--price: %w", err))
+			return terms, usage.Errorf("--price: %w", err)
 		}
 		terms.Price = price.String()
 	}
@@ -103,10 +102,10 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 // addQuota applies one value of --allow.
 func addQuota(terms *client.SealTerms, who, value string) error {
 	n, err := strconv.ParseUint(value, 10, 64)
-	if err != nil && (value != sealPool || who == sealPool) {
-		return fmt.Errorf("write ADDRESS=N or %s=N, where N is a number of questions", sealPool)
+	if err != nil && (value != poolWord || who == poolWord) {
+		return fmt.Errorf("write ADDRESS=N or %s=N, where N is a number of questions", poolWord)
 	}
-	if who == sealPool {
+	if who == poolWord {
 		terms.Anybody = &n
 		return nil
 	}
@@ -115,7 +114,7 @@ func addQuota(terms *client.SealTerms, who, value string) error {
 	switch {
 	case err != nil:
 		return err
-	case value == sealPool:
+	case value == poolWord:
 		terms.Pooled = append(terms.Pooled, account)
 	default:
 		terms.Allow[account] = n

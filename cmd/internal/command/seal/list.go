@@ -14,6 +14,6 @@ func NewList(env *cli.Env) *cobra.Command {
 		Short:   "Build sealed lists from tables (experimental)",
 		Example: "  cerberus list build watch.csv --key name=name --value reason",
 	}
-	c.AddCommand(newListBuild(env))
+	c.AddCommand(newBuild(env))
 	return c
 }

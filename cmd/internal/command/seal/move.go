@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/phases"
 )
 
-const sealMoveLong = `Move transfers a client's purchases from a lost or leaked identity to a new one.
+const moveLong = `Move transfers a client's purchases from a lost or leaked identity to a new one.
 It revokes the old address's role and quotas at all your seals, and waits until
 its questions are booked. The new address then gets the role, the unused quotas
 and the units. The old key proves nothing, so confirm the request with the
@@ -25,11 +25,11 @@ absent, its share is withheld and the command fails; repeat it when the member
 has returned. You must be the seals' author and an admin. See
 docs/operate/keys.md.`
 
-func newSealMove(env *cli.Env) *cobra.Command {
+func newMove(env *cli.Env) *cobra.Command {
 	var move client.Move
 	c := &cobra.Command{
 		Use: "move OLD NEW", Short: "Move a client's purchases to its new address (vendors)",
-		Long: sealMoveLong, Example: "  cerberus seal move 0x9e…41 0x5c…07", Args: cobra.ExactArgs(2),
+		Long: moveLong, Example: "  cerberus seal move 0x9e…41 0x5c…07", Args: cobra.ExactArgs(2),
 	}
 
 	c.RunE = func(c *cobra.Command, args []string) (err error) {

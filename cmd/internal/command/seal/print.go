@@ -4,47 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/host/config"
-	"github.com/cerberus-host/cerberus/internal/order"
-	"github.com/cerberus-host/cerberus/internal/seal"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 )
-
-func listSeals(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
-	seals, err := conn.Seals(ctx)
-	if err != nil {
-		return err
-	}
-
-	conn.Progress.Done()
-	if env.JSON {
-		return env.PrintJSON(append([]*client.Seal{}, seals...))
-	}
-	if len(seals) == 0 {
-		return env.Printf("the cluster has no seals\n")
-	}
-
-	t := cli.NewTable("seal", "kind", "serial", "last day", "members", "price", "author")
-	for _, s := range seals {
-		t.Row(s.Name, s.Kind, s.Serial, s.LastDay.Format(time.DateOnly), len(s.Members),
-			cmp.Or(s.Price, "free"), s.Author)
-	}
-
-	return t.Print(env)
-}
 
 // printPublishedSeal prints a new record, and returns an error that names the members that have not
 // confirmed it.
@@ -71,59 +42,12 @@ func membersText(members []abi.Address) string {
 	return strings.Join(texts, " and ")
 }
 
-// printRemovedSeal prints the removal, and the members that know of it only through the log.
-func printRemovedSeal(env *cli.Env, name string, unconfirmed []abi.Address) error {
-	if env.JSON {
-		return env.PrintJSON(struct {
-			Removed     string        `json:"removed"`
-			Unconfirmed []abi.Address `json:"unconfirmed"`
-		}{name, append([]abi.Address{}, unconfirmed...)})
-	}
-
-	text := "removed the seal " + name + "\n"
-	if len(unconfirmed) > 0 {
-		text += "  not confirmed by " + membersText(unconfirmed) + "; a member that does not receive " +
-			"the log serves the seal until its last day\n"
-	}
-	return env.Printf("%s", text)
-}
-
-// copyWarningAnswers is the order of magnitude of the answers that imitate a small model. The
-// import's own estimate depends on the model, and is not stored in the module.
-const copyWarningAnswers = 100
-
-// copyWarning returns a warning if the quotas of a Brain add up to copyWarningAnswers, or else "".
+// copyWarning returns a warning if the quotas suffice to imitate a Brain, or else "".
 func copyWarning(s *client.SealStatus) string {
-	if s.Kind != client.SealBrain || s.Quotas == nil {
-		return ""
-	}
-
-	total := min(s.Quotas.Anybody, copyWarningAnswers)
-	for _, quota := range s.Quotas.Accounts {
-		total += min(quota, copyWarningAnswers)
-	}
-
-	if total < copyWarningAnswers {
+	if !seller.AllowsImitation(s) {
 		return ""
 	}
 	return "as with any scoring API, answers can train an imitation; forbid that in your contract"
-}
-
-// authorPart returns the author's part of a question's price and its percentage. The part is empty
-// for a free seal, for other accounts, and if the cluster's terms cannot be read.
-func authorPart(ctx context.Context, conn *cli.Conn, s *client.Seal) (part string, percent uint32) {
-	price, err := typed.ParseAmount(s.Price)
-	if err != nil || s.Author != conn.Address() {
-		return "", 0
-	}
-
-	network, err := conn.Network(ctx)
-	if err != nil {
-		return "", 0
-	}
-
-	percent = network.GetTerms().GetOwnerShare()
-	return billing.Part(price, percent), percent
 }
 
 // partText describes the author's part of a price, with advice unless that is most of it.
@@ -139,7 +63,7 @@ func partText(part string, percent uint32) string {
 
 func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus) error {
 	warning := copyWarning(s)
-	part, percent := authorPart(ctx, conn, s.Seal)
+	part, percent := seller.AuthorPart(ctx, conn.Client, s.Seal)
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(struct {
@@ -154,11 +78,11 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 	line := func(label, format string, args ...any) {
 		fmt.Fprintf(&b, "  %-8s %s\n", label, fmt.Sprintf(format, args...))
 	}
+
 	kind := "list"
 	if s.Kind == client.SealBrain {
 		kind = "Brain"
 	}
-
 	if s.Edition > 0 {
 		kind += fmt.Sprintf(", edition %d", s.Edition)
 	}
@@ -179,15 +103,11 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 	if part != "" {
 		line("you get", "%s", partText(part, percent))
 	}
-
-	if price, err := typed.ParseAmount(s.Price); err == nil && s.Author == conn.Address() &&
-		s.Kind == client.SealBrain && price > config.CreditDefault/squeeze.BlockScoresMax {
-		if credit, ok := order.Times(squeeze.BlockScoresMax, uint64(price)); ok {
-			line("credit",
-				"blocks of %d rows need members with --vendor or --credit %s; with less they are shorter",
-				squeeze.BlockScoresMax, typed.Amount(credit))
-		}
+	if credit, ok := seller.BlockCredit(s.Seal); ok && s.Author == conn.Address() {
+		line("credit", "blocks of %d rows need members with --vendor or --credit %s; with less they "+
+			"are shorter", squeeze.BlockScoresMax, credit)
 	}
+
 	if s.RenewsKeys != nil {
 		line("keys", "%s", gateway.RenewalText(*s.RenewsKeys))
 	}
@@ -225,19 +145,6 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 	return env.Printf("%s", b.String())
 }
 
-// printQuotasElsewhere lists the quotas that a seal had in other clusters.
-func printQuotasElsewhere(s *client.SealStatus, line func(label, format string, args ...any)) {
-	for _, cluster := range slices.Sorted(maps.Keys(s.QuotasElsewhere)) {
-		q := s.QuotasElsewhere[cluster]
-		line("note", "in another cluster the seal had the quotas below; to grant them here, with counts "+
-			"that begin at 0: cerberus seal set %q --quotas-from %s", s.Name, cluster)
-		for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
-			line("", "%s=%d", account, q.Accounts[account])
-		}
-		line("", "%s=%d", sealPool, q.Anybody)
-	}
-}
-
 // confirmationText describes the response of the i-th member, if it was asked.
 func confirmationText(s *client.SealStatus, i int) string {
 	if len(s.Reports) == 0 {
@@ -255,53 +162,4 @@ func confirmationText(s *client.SealStatus, i int) string {
 	}
 
 	return "  confirmed, " + strconv.FormatUint(asked, 10) + " asked"
-}
-
-// quotaLines describes each quota, with the questions that the confirming members have counted.
-func quotaLines(s *client.SealStatus) []string {
-	if text := display.Quota(s.Quota); text != "" {
-		return []string{"you have " + text}
-	}
-
-	q := s.Quotas
-	if q == nil {
-		return nil
-	}
-	if len(q.Accounts) == 0 && q.Anybody == 0 {
-		return []string{fmt.Sprintf(
-			"only you may ask; to admit others: cerberus seal sell %q ADDRESS N, "+
-				"or cerberus seal set %[1]q --allow ADDRESS=N", s.Name)}
-	}
-
-	asked := map[abi.Address]uint64{}
-	pool := uint64(0)
-	for _, r := range s.Reports {
-		pool += r.AskedByAnybody
-		for account, n := range r.Asked {
-			asked[account] += n
-		}
-	}
-
-	var lines []string
-	for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
-		usage := accountUsageText(s, account, asked[account], q.Accounts[account])
-		lines = append(lines, account.String()+"  "+usage)
-	}
-
-	if _, kept := s.Totals[abi.Address{}]; kept || q.Anybody > 0 {
-		lines = append(lines, sealPool+" else  "+accountUsageText(s, abi.Address{}, pool, q.Anybody))
-	}
-	return lines
-}
-
-// usageText describes the use of a quota. The counts of absent members are missing from asked.
-func usageText(asked, quota uint64, absent int) string {
-	text := fmt.Sprintf("%d of %d asked", asked, quota)
-	if asked > quota {
-		text = fmt.Sprintf("%d asked; the quota is now %d", asked, quota)
-	}
-	if absent > 0 {
-		text = fmt.Sprintf("at least %s (%s did not report)", text, display.Counted(absent, "member"))
-	}
-	return text
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -15,12 +13,14 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
-const sealProveLong = `Prove answers a request from "cerberus seal challenge" with a certificate of your
+const proveLong = `Prove answers a request from "cerberus seal challenge" with a certificate of your
 model's scores. Use the --home that published the model.
 
 The certificate hides the trees, but each row reveals as much as an answer, and
@@ -28,8 +28,8 @@ no quota applies. A dishonest key can test one guess about the model; if a key
 fails, its requester is refused from then on. So answer only addresses that you
 know. Certificates are experimental; see docs/score/check-a-vendor.md.`
 
-// proveFlags are the flags of "seal prove".
-type proveFlags struct {
+// prover has the flags of "seal prove".
+type prover struct {
 	*cli.Env
 
 	out, module string
@@ -37,11 +37,11 @@ type proveFlags struct {
 	yes         bool
 }
 
-func newSealProve(env *cli.Env) *cobra.Command {
-	f := &proveFlags{Env: env}
+func newProve(env *cli.Env) *cobra.Command {
+	f := &prover{Env: env}
 	c := &cobra.Command{
 		Use: "prove REQUEST", Short: "Certify your model's scores for a client's rows (authors)",
-		Long: sealProveLong, Example: "  cerberus seal prove risk.request",
+		Long: proveLong, Example: "  cerberus seal prove risk.request",
 		Args: cobra.ExactArgs(1), RunE: env.WithStore(f.run),
 	}
 
@@ -55,7 +55,7 @@ func newSealProve(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func (f *proveFlags) run(ctx context.Context, conn *cli.Conn, args []string) error {
+func (f *prover) run(ctx context.Context, conn *cli.Conn, args []string) error {
 	result := struct {
 		File string `json:"file"`
 		client.ProofJob
@@ -68,16 +68,21 @@ func (f *proveFlags) run(ctx context.Context, conn *cli.Conn, args []string) err
 	}}
 
 	request, err := userfile.Read(args[0], certificate.BytesMax)
-	if err == nil && !certificate.IsRequest(request) {
-		err = usage.Errorf("%s is not a file from `cerberus seal challenge`", display.Plain(args[0]))
-	}
-
-	err = cmp.Or(err, checkNew(result.File))
-	if err == nil && f.module != "" {
-		opts.Module, opts.Model, err = readSealed(f.module, "")
-	}
 	if err != nil {
 		return err
+	}
+	if !certificate.IsRequest(request) {
+		return usage.Errorf("%s is not a file from `cerberus seal challenge`", display.Plain(args[0]))
+	}
+	if err := checkNew(result.File); err != nil {
+		return err
+	}
+
+	if f.module != "" {
+		opts.Module, opts.Model, err = seller.ReadBrain(f.module, "")
+		if err != nil {
+			return err
+		}
 	}
 
 	file, err := conn.Prove(ctx, request, opts)
@@ -88,51 +93,26 @@ func (f *proveFlags) run(ctx context.Context, conn *cli.Conn, args []string) err
 
 	if err := userfile.Create(result.File, file, 0o600); err != nil {
 		return err
-	} else if f.JSON {
-		return f.PrintJSON(result)
 	}
 
+	if f.JSON {
+		return f.PrintJSON(result)
+	}
 	return f.Printf("wrote %s (%s)\nSend it to the requester, who checks it with `cerberus verify`.\n",
 		display.Plain(result.File), display.Kilobytes(int64(len(file))))
 }
 
-func (f *proveFlags) review(conn *cli.Conn, job client.ProofJob) error {
-	if !f.requester.IsZero() && f.requester != job.Requester {
-		return fmt.Errorf("%w: the request is from %s, not %s", client.ErrRefused, job.Requester,
-			f.requester)
-	} else if f.requester.IsZero() && !job.Customer && job.Requester != conn.Address() {
-		return fmt.Errorf("%w: the request is from %s, which has no known quota for this version; if "+
-			"you know that party, pass its address with --requester", client.ErrRefused, job.Requester)
+// review refuses an unknown requester, and asks the author to confirm the job.
+func (f *prover) review(conn *cli.Conn, job client.ProofJob) error {
+	if err := audit.CheckRequester(job, conn.Address(), f.requester); err != nil {
+		return err
 	}
-	text := fmt.Sprintf("certify %s of %s, version %s, for %s\n  earlier  %s for this requester\n"+
-		"  work     %s, about %v of CPU time", display.Counted(len(job.Rows), "row"), job.Brain,
-		display.Plain(job.Version),
-		job.Requester, display.Counted(job.EarlierRows, "row"), display.Counted(job.Proofs, "proof"),
-		time.Duration(job.CPUSeconds)*time.Second)
+
+	text := fmt.Sprintf("certify %s of %s, version %s, for %s\n"+
+		"  earlier  %s for this requester\n"+
+		"  work     %s, about %v of CPU time",
+		display.Counted(len(job.Rows), "row"), job.Brain, display.Plain(job.Version), job.Requester,
+		display.Counted(job.EarlierRows, "row"),
+		display.Counted(job.Proofs, "proof"), time.Duration(job.CPUSeconds)*time.Second)
 	return agree(f.Env, conn, f.yes, text)
-}
-
-// agree asks for confirmation of a text, or only shows it if yes is set. Long work follows, so a
-// pipe gets the progress from then on.
-func agree(env *cli.Env, conn *cli.Conn, yes bool, text string) error {
-	if conn.Progress.Out == nil && !env.Quiet {
-		conn.Progress.Log = env.Err
-	}
-	if !yes {
-		return env.Confirm(text)
-	} else if !env.Quiet {
-		fmt.Fprintln(env.Err, text)
-	}
-	return nil
-}
-
-// checkNew reports, before a long computation, that a file exists or that its directory does not.
-// It accepts the empty name.
-func checkNew(name string) error {
-	if _, err := os.Lstat(name); err == nil {
-		return usage.Errorf("%s already exists: remove it, or choose another name", display.Plain(name))
-	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(name))); err != nil {
-		return usage.Wrap(err)
-	}
-	return nil
 }

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
-const sealSellLong = `Sell lets a client ask a number of further questions. It adds them to the
+const sellLong = `Sell lets a client ask a number of further questions. It adds them to the
 client's quota, issues the units that pay for them at the current price, and
 grants the client role. It then prints the command that the client runs.
 
@@ -31,8 +29,8 @@ You must be the seal's author and an admin of the cluster. Each row of a table
 is one question. Units are not money: collect the payment yourself, and invoice
 it from "cerberus account export".`
 
-// A sale is the result of "seal sell".
-type sale struct {
+// saleView is the JSON form of a sale.
+type saleView struct {
 	*client.Sold
 
 	// Quota is the client's total, including earlier sales, and Kept has those of kept versions.
@@ -42,11 +40,11 @@ type sale struct {
 	Command string `json:"command"`
 }
 
-func newSealSell(env *cli.Env) *cobra.Command {
+func newSell(env *cli.Env) *cobra.Command {
 	var s client.Sale
 	c := &cobra.Command{
 		Use: "sell NAME ADDRESS QUESTIONS", Short: "Give a client a quota and the units for it (vendors)",
-		Long: sealSellLong, Example: "  cerberus seal sell risk 0x9e…41 10000", Args: cobra.ExactArgs(3),
+		Long: sellLong, Example: "  cerberus seal sell risk 0x9e…41 10000", Args: cobra.ExactArgs(3),
 	}
 
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
@@ -77,23 +75,15 @@ func newSealSell(env *cli.Env) *cobra.Command {
 }
 
 func sell(ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale) error {
-	if _, admin, err := seller.AdminRoles(ctx, conn.Client); !admin {
-		return cmp.Or(err, fmt.Errorf("%w: only an admin can admit a client and issue units, and %s is "+
-			"none; check --home, or set the quota with `cerberus seal set NAME --allow ADDRESS=N` and ask "+
-			"an admin for `cerberus role grant` and `cerberus network issue`", client.ErrRefused,
-			conn.Address()))
-	}
-
-	sold, err := conn.Sell(ctx, s)
+	sold, err := seller.Sell(ctx, conn.Client, s)
 	if err != nil {
 		return err
 	}
 
-	command := clientCommand(ctx, conn, sold.Seals[0].Seal)
-	kept, _ := conn.KeptSeals(ctx, sold.Seal) // The sale is complete without the notice.
 	conn.Progress.Done()
-	if err := cmp.Or(printSale(env, sold, command), noticeUncovered(env, sold.Seal,
-		kept)); err != nil {
+	printErr := printSale(env, sold)
+	noticeErr := noticeUncovered(env, sold.Seal, sold.Kept)
+	if err := cmp.Or(printErr, noticeErr); err != nil {
 		return err
 	}
 
@@ -115,59 +105,36 @@ func sell(ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale) erro
 	return nil
 }
 
-// clientCommand returns the command with which a client asks a seal about a table. It pins a
-// Brain's module, because a job with a new home directory for each run has no other record of it.
-func clientCommand(ctx context.Context, conn *cli.Conn, s *client.Seal) string {
-	pinned := display.ShellQuote(s.Name + "@" + s.Subject.String())
-	command := "cerberus ask " + pinned + " @rows.csv --out scores.csv"
-	if s.Kind == client.SealList {
-		command = "cerberus ask " + display.ShellQuote(s.Name) + " @rows.csv --csv"
+func printSale(env *cli.Env, sold *seller.Sale) error {
+	s := saleView{
+		Sold:    sold.Sold,
+		Quota:   seller.Granted(sold.Seals[0], sold.Client),
+		Kept:    map[string]uint64{},
+		Command: sold.Command,
 	}
-
-	nodes, _ := conn.Nodes(ctx) // Without them, the client must name the node itself.
-	var urls []string
-	for _, n := range nodes {
-		if len(n.GetAddress()) == abi.AddressBytes && n.GetEndpoint() != "" &&
-			slices.Contains(s.Members, abi.Address(n.GetAddress())) {
-			urls = append(urls, "https://"+n.GetEndpoint())
-		}
-	}
-
-	if len(urls) > 0 {
-		command += " --node " + display.ShellQuote(strings.Join(urls, ","))
-	}
-
-	command += " --author " + s.Author.String()
-	if s.Price != "" {
-		command += " --max-price " + s.Price
-	}
-	return command
-}
-
-func printSale(env *cli.Env, sold *client.Sold, command string) error {
-	quota := func(of *client.SealStatus) uint64 {
-		return grantedQuotas(*cmp.Or(of.Quotas, new(client.SealQuotas)), of.Totals).Accounts[sold.Client]
-	}
-	s := sale{sold, quota(sold.Seals[0]), map[string]uint64{}, command}
 
 	goods := display.Counted(int(s.Questions), "prediction") + " of"
 	if sold.Seals[0].Kind != client.SealBrain {
 		goods = display.Counted(int(s.Questions), "lookup") + " in"
 	}
+
 	text := fmt.Sprintf("sold %s %s to %s, whose quota is now %d\n", goods, s.Seal, s.Client, s.Quota)
 	if s.Repeated {
 		text = "nothing has changed: order " + s.Order + " has already " + text
 	}
+
 	for _, kept := range s.Seals[1:] {
-		if n := quota(kept); n > 0 {
+		if n := seller.Granted(kept, s.Client); n > 0 {
 			s.Kept[kept.Name] = n
 			text += fmt.Sprintf("its quota for the kept version %s is now %d, at %s units each\n",
 				kept.Name, n, cmp.Or(kept.Price, "0"))
 		}
 	}
+
 	if env.JSON {
 		return env.PrintJSON(s)
 	}
+
 	if s.Repeated {
 		text += "for the current version and price, "
 	} else if s.Receipt != nil {

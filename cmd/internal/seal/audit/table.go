@@ -58,9 +58,9 @@ func (t *Table) eachScore(ctx context.Context, f func(number int, a csvask.Recor
 	return nil
 }
 
-// Sample returns the ascending numbers of up to n rows. They are drawn uniformly from those that
+// sample returns the ascending numbers of up to n rows. They are drawn uniformly from those that
 // have a score or, in an exam, from those that the model accepts.
-func (t *Table) Sample(ctx context.Context, n int) (numbers []int, err error) {
+func (t *Table) sample(ctx context.Context, n int) (numbers []int, err error) {
 	var seen int64
 	offer := func(number int, _ csvask.Recorded) { // This is reservoir sampling.
 		if seen++; len(numbers) < n {

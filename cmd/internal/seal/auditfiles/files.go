@@ -47,14 +47,15 @@ func Open(ctx context.Context, rows, scores string) (f *Files, err error) {
 	return f, err
 }
 
+// Close closes the files.
 func (f *Files) Close() {
 	for _, done := range f.done {
 		done()
 	}
 }
 
-// Module returns the first module that the scores name, or "".
-func (f *Files) Module(ctx context.Context) string {
+// module returns the first module that the scores name, or "".
+func (f *Files) module(ctx context.Context) string {
 	for a := range f.answers(ctx, nil, nil) { // An error appears again when the scores are read.
 		if a.Module != "" {
 			return a.Module

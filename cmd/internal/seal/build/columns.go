@@ -18,8 +18,8 @@ import (
 // of the columns that are joined.
 type field [][]int
 
-// Columns returns the likely column names of a table, or nil if it cannot be read.
-func (f File) Columns(encoding, sheet string) []string {
+// columnNames returns the likely column names of a table, or nil if it cannot be read.
+func (f File) columnNames(encoding, sheet string) []string {
 	anyName := func(name string) bool { return name != "" }
 	rows, err := ingest.OpenRows(f.reader(), encoding, sheet, "", anyName)
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *source) open(f File) (*ingest.Rows, error) {
 	rows, err := ingest.OpenRows(f.reader(), s.Encoding, s.Sheet, strings.Join(s.specs, ","),
 		func(name string) bool { return ingest.HasColumn(name, wanted, sameName) })
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeNoHeader {
-		if names := f.Columns(s.Encoding, s.Sheet); len(names) > 0 {
+		if names := f.columnNames(s.Encoding, s.Sheet); len(names) > 0 {
 			err = fmt.Errorf("%w; if these are not column names, pass --no-header and name columns by "+
 				"their numbers", noColumn(wanted[0], names))
 		}

@@ -76,8 +76,8 @@ func (f File) sampleLines(encoding string) (s lineSample) {
 	return s
 }
 
-// MayBeTable reports whether the file could be a table, whose whole lines would match no question.
-func (f File) MayBeTable(encoding string) bool {
+// mayBeTable reports whether the file could be a table, whose whole lines would match no question.
+func (f File) mayBeTable(encoding string) bool {
 	return f.sampleLines(encoding).rule == "" && ingest.MayBeTable(f.reader(), f.Name, encoding)
 }
 

@@ -1,5 +1,7 @@
-// Package seller does a vendor's routine work on its cluster: it sets the terms of payment, checks
-// roles, and renews seals under the lock that all commands of one home share.
+// Package seller does a vendor's work on its cluster. It publishes, sells and renews seals, sets the
+// terms of payment, and reconciles what the buyers have asked with what they have paid.
 //
-// It uses client and billing, and prints nothing.
+// Whoever changes a seal must hold the lock that all commands of one home share: see [WithLock].
+//
+// The package may use client, billing and the readers of files, and prints nothing.
 package seller

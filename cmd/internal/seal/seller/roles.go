@@ -18,11 +18,18 @@ func AdminRoles(
 	if errors.Is(err, client.ErrRefused) {
 		err = nil
 	}
-	return roles, HasRole(roles, c.Address(), cerberusv1.Role_ROLE_ADMIN), err
+	return roles, hasRole(roles, c.Address(), cerberusv1.Role_ROLE_ADMIN), err
 }
 
-func HasRole(roles *cerberusv1.ListRolesResponse, who abi.Address, role cerberusv1.Role) bool {
+func hasRole(roles *cerberusv1.ListRolesResponse, who abi.Address, role cerberusv1.Role) bool {
 	return slices.ContainsFunc(roles.GetAccounts(), func(a *cerberusv1.Account) bool {
 		return string(a.GetAddress()) == string(who[:]) && slices.Contains(a.GetRoles(), role)
 	})
+}
+
+// mayAsk reports whether the cluster admits an account as a client.
+func mayAsk(roles *cerberusv1.ListRolesResponse, who abi.Address) bool {
+	return roles.GetOpenToClients() ||
+		hasRole(roles, who, cerberusv1.Role_ROLE_CLIENT) ||
+		hasRole(roles, who, cerberusv1.Role_ROLE_ADMIN)
 }

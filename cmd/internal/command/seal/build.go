@@ -1,13 +1,9 @@
 package seal
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -23,7 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
-const listBuildLong = `Build encrypts tables (CSV, xlsx or JSON rows), or files with one key per
+const buildLong = `Build encrypts tables (CSV, xlsx or JSON rows), or files with one key per
 line, into NAME.list. It also reads hosts files and lines of HASH:COUNT. It
 needs no node. FILE can be "-" for standard input.
 
@@ -45,12 +41,9 @@ The list's secret key stays in your --home, under the list's name. Rebuilds keep
 it for 30 days, so that clients need not spend their quota on the same questions
 again. After removing a member from the seal, rebuild with --new-key.`
 
-// pipedListBytesMax bounds a source that is kept in memory because it cannot be read twice.
-const pipedListBytesMax = 1 << 30
-
-// listBuild has the flags of the command.
-type listBuild struct {
-	g      *cli.Env
+// builder has the flags of "seal build".
+type builder struct {
+	env    *cli.Env
 	config build.Config
 	keys   []string
 	lines  string
@@ -79,12 +72,12 @@ type builtList struct {
 	Found      int           `json:"found"`
 }
 
-func newListBuild(env *cli.Env) *cobra.Command {
-	b := &listBuild{g: env}
+func newBuild(env *cli.Env) *cobra.Command {
+	b := &builder{env: env}
 	c := &cobra.Command{
 		Use:   "build FILE...",
 		Short: "Build a sealed list from a table or from lines (experimental)",
-		Long:  listBuildLong,
+		Long:  buildLong,
 		Example: "  cerberus seal build watch.csv --key name --value reason\n" +
 			"  cerberus seal build persons.xlsx --key first+last,aliases --key born\n" +
 			"  cerberus seal build sdn.csv alt.csv --no-header --key sdn.csv:2,alt.csv:4\n" +
@@ -116,30 +109,32 @@ func newListBuild(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func (b *listBuild) run(ctx context.Context, paths []string) error {
+func (b *builder) run(ctx context.Context, paths []string) error {
 	if err := b.complete(paths[0]); err != nil {
 		return err
 	}
 
 	files := make([]build.File, len(paths))
 	for i, path := range paths {
-		from, size, closeSource, err := b.open(path)
+		file, done, err := build.Open(path, b.env.In)
 		if err != nil {
 			return err
 		}
-		defer closeSource()
-		files[i] = build.File{Name: path, Content: io.NewSectionReader(from, 0, size)}
-		if err := b.checkLines(files[i]); err != nil {
-			return err
+		defer done()
+
+		if err := b.config.CheckFile(file); err != nil {
+			return usage.Wrap(err)
 		}
+		files[i] = file
 	}
 
 	if err := b.config.Validate(); err != nil {
 		return usage.Wrap(err)
 	}
 
-	p := cli.NewProgress(b.g)
-	b.config.Progress, b.config.Now = p.Steps, time.Now()
+	p := cli.NewProgress(b.env)
+	b.config.Progress = p.Steps
+	b.config.Now = time.Now()
 	built, err := build.Build(ctx, files, b.config)
 	p.Done()
 	if err != nil {
@@ -149,7 +144,7 @@ func (b *listBuild) run(ctx context.Context, paths []string) error {
 }
 
 // complete parses the flags and fills in their defaults.
-func (b *listBuild) complete(path string) (err error) {
+func (b *builder) complete(path string) (err error) {
 	o := &b.config
 	for _, flag := range b.keys {
 		c := list.Column{Name: flag}
@@ -188,60 +183,14 @@ func (b *listBuild) complete(path string) (err error) {
 	}
 
 	o.Out = cmp.Or(o.Out, o.Name+list.FileExtension)
-	o.Home, err = b.g.HomeDir()
+	o.Home, err = b.env.HomeDir()
 	return err
 }
 
-// open returns the source and its size, and a function that closes it.
-func (b *listBuild) open(path string) (io.ReaderAt, int64, func(), error) {
-	from := b.g.In
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return nil, 0, nil, fmt.Errorf("read the entries: %w", err)
-		}
-
-		closeFile := func() { _ = f.Close() }
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			return f, info.Size(), closeFile, nil
-		}
-		defer closeFile()
-
-		from = f
-	}
-
-	data, err := io.ReadAll(io.LimitReader(from, pipedListBytesMax+1))
-	if err == nil && len(data) > pipedListBytesMax {
-		err = errors.New("a pipe can carry at most 1 GiB: save the entries in a file")
-	}
-	if err != nil {
-		return nil, 0, nil, fmt.Errorf("read the entries: %w", err)
-	}
-	return bytes.NewReader(data), int64(len(data)), func() {}, nil
-}
-
-// checkLines returns an error if no flag says how to read a table, because a list of its whole
-// lines would silently match nothing.
-func (b *listBuild) checkLines(f build.File) error {
-	o := &b.config
-	if len(o.Keys) > 0 || o.Lines != "" ||
-		len(o.Values)+len(o.Columns) == 0 && o.Sheet == "" && !f.MayBeTable(o.Encoding) {
-		return nil
-	}
-
-	columns := ""
-	if names := f.Columns(o.Encoding, o.Sheet); len(names) > 0 {
-		columns = "; the columns are " + ingest.List(names)
-	}
-
-	return usage.Errorf("name the key's column with --key COLUMN, or use --lines RULE if each whole "+
-		"line is a key%s", columns)
-}
-
-func (b *listBuild) print(built *build.Built) error {
+func (b *builder) print(built *build.Built) error {
 	h, out, expires := built.Header, b.config.Out, built.KeyExpires.UTC()
-	if b.g.JSON {
-		return b.g.PrintJSON(builtList{
+	if b.env.JSON {
+		return b.env.PrintJSON(builtList{
 			File: out, Bytes: built.Bytes, Name: h.Name, Edition: h.Edition, Digest: h.Digest().String(),
 			Keys: h.Keys, Values: append([]string{}, h.Values...), ValueBytes: h.ValueBytes,
 			TableBytes: h.TableBytes(), Entries: built.Entries, Duplicates: built.Duplicates,
@@ -253,7 +202,7 @@ func (b *listBuild) print(built *build.Built) error {
 	}
 
 	for _, notice := range built.Notices {
-		if err := b.g.NoticeLine(notice); err != nil {
+		if err := b.env.NoticeLine(notice); err != nil {
 			return err
 		}
 	}
@@ -270,29 +219,30 @@ func (b *listBuild) print(built *build.Built) error {
 	}
 
 	values := "none"
-	secret := "unchanged"
 	if len(h.Values) > 0 {
-		values = fmt.Sprintf("%s (%s each)", strings.Join(h.Values, ", "), display.Counted(h.ValueBytes,
-			"byte"))
+		values = fmt.Sprintf("%s (%s each)",
+			strings.Join(h.Values, ", "), display.Counted(h.ValueBytes, "byte"))
 	}
+
+	secret := "unchanged"
 	if built.NewKey {
 		secret = "new"
 	}
 
 	rules := h.Rules()
-	first := make([]string, len(built.FirstKeys))
 	if n := h.KeysPerQuestion(); n > 1 {
 		rules += fmt.Sprintf("; a key takes %d questions of a quota", n)
 	}
 
+	first := make([]string, len(built.FirstKeys))
 	for i, key := range built.FirstKeys {
 		first[i] = strings.Join(key, " | ")
 	}
 
-	return b.g.Printf("%s  edition %d; %s; %s\n  key     %s\n  first   %s\n  values  %s\n"+
+	return b.env.Printf("%s  edition %d; %s; %s\n  key     %s\n  first   %s\n  values  %s\n"+
 		"  check   found %d of its own entries, as a sample\n"+
 		"  secret  %s; rebuilds keep it until %s\nlet clients ask it: cerberus seal publish %q\n",
 		display.Plain(out), h.Edition, summary, display.Megabytes(built.Bytes), display.Plain(rules),
-		ingest.List(first),
-		display.Plain(values), built.Found, secret, expires.Format(time.DateOnly), display.Plain(out))
+		ingest.List(first), display.Plain(values), built.Found,
+		secret, expires.Format(time.DateOnly), display.Plain(out))
 }

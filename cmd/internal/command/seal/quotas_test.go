@@ -2,11 +2,13 @@ package seal
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 )
 
 func TestPrintRemainders(t *testing.T) {
@@ -46,7 +48,27 @@ func TestKeptQuotaShowsTotal(t *testing.T) {
 	if got := quotaLines(s); len(got) != 1 || got[0] != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := grantedQuotas(*s.Quotas, s.Totals).Accounts[buyer]; got != 1000 {
+	if got := seller.Granted(s, buyer); got != 1000 {
 		t.Errorf("%d questions were granted, want 1000", got)
+	}
+}
+
+func TestQuotaLines(t *testing.T) {
+	present := client.MemberReport{Confirmed: true, AskedByAnybody: 20}
+	for _, c := range []struct {
+		quota  uint64
+		second client.MemberReport
+		want   string
+	}{
+		{100, present, "anybody else  40 of 100 asked"},
+		{100, client.MemberReport{}, "anybody else  at least 20 of 100 asked (1 member did not report)"},
+		{30, present, "anybody else  40 asked; the quota is now 30"},
+	} {
+		got := quotaLines(&client.SealStatus{
+			Quotas: &client.SealQuotas{Anybody: c.quota}, Reports: []client.MemberReport{present, c.second},
+		})
+		if !slices.Equal(got, []string{c.want}) {
+			t.Errorf("quotaLines = %q, want %q", got, c.want)
+		}
 	}
 }
