@@ -5,15 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/exams"
 )
 
 const examLong = `An exam compares classifiers on rows that their authors have not seen. The
@@ -22,53 +20,18 @@ cluster keeps the scores and a salted digest of the file, but never the rows.
 The scores rest on the examiner's word. After "exam open", anyone who gets the
 file from the examiner can repeat them with "exam verify".`
 
+// New returns the command "cerberus exam".
 func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "exam", Short: "Compare Brains on a hidden test set", Long: examLong,
 		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large\n" +
 			"  cerberus exam show reviews",
 	}
-	c.AddCommand(newExamRun(env), newExamShow(env), newExamOpen(env), newExamVerify(env),
-		newExamRemove(env))
+	c.AddCommand(newRun(env), newShow(env), newOpen(env), newVerify(env), newRemove(env))
 	return c
 }
 
-// findExams returns the exams with a name and an examiner; zero values match all.
-func findExams(
-	ctx context.Context, conn *cli.Conn, name string, by abi.Address,
-) ([]client.Exam, error) {
-	list, err := conn.Exams(ctx)
-	return slices.DeleteFunc(list, func(e client.Exam) bool {
-		return name != "" && e.Name != name || !by.IsZero() && e.Examiner != by
-	}), err
-}
-
-// findExam is findExams for exactly one.
-func findExam(
-	ctx context.Context, conn *cli.Conn, name string, by abi.Address,
-) (*client.Exam, error) {
-	switch list, err := findExams(ctx, conn, name, by); {
-	case err != nil:
-		return nil, err
-	case len(list) == 0 || name == "":
-		return nil, noExam(name, by)
-	case len(list) > 1:
-		return nil, usage.Errorf("%d examiners have an exam %s; choose one with --examiner", len(list),
-			name)
-	default:
-		return &list[0], nil
-	}
-}
-
-func noExam(name string, by abi.Address) error {
-	owner := "the cluster"
-	if !by.IsZero() {
-		owner = by.String()
-	}
-	return usage.Errorf("%s has no exam %.80q; `cerberus exam show` lists all", owner, name)
-}
-
-func newExamShow(env *cli.Env) *cobra.Command {
+func newShow(env *cli.Env) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "show [EXAM]", Short: "Show the leaderboard of an exam, or of all",
@@ -87,13 +50,11 @@ func newExamShow(env *cli.Env) *cobra.Command {
 func showExams(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, name string, by abi.Address,
 ) error {
-	list, err := findExams(ctx, conn, name, by)
+	list, err := exams.List(ctx, conn.Client, name, by)
 	conn.Progress.Done()
 	switch {
 	case err != nil:
 		return err
-	case len(list) == 0 && name != "":
-		return noExam(name, by)
 	case env.JSON:
 		return env.PrintJSON(list)
 	case len(list) == 0:
@@ -111,10 +72,8 @@ func showExams(
 			t.Row(s.Brain, fmt.Sprintf("%.19s", s.Module), s.Right, display.Accuracy(s))
 		}
 
-		err := errors.Join(env.Printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state,
-			e.Examiner),
-			t.Print(env), env.Printf("\n"))
-		if err != nil {
+		heading := fmt.Sprintf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state, e.Examiner)
+		if err := errors.Join(env.Printf("%s", heading), t.Print(env), env.Printf("\n")); err != nil {
 			return err
 		}
 	}
@@ -123,18 +82,18 @@ func showExams(
 		"A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
 }
 
-const examOpenLong = `Open publishes the salt of your exam's digest, so that others can check the file
+const openLong = `Open publishes the salt of your exam's digest, so that others can check the file
 and repeat the scores. It does not upload the file: pass that on yourself, and
 only afterwards. A version that is registered after the opening cannot enter.`
 
-func newExamOpen(env *cli.Env) *cobra.Command {
+func newOpen(env *cli.Env) *cobra.Command {
 	var data examData
 	c := &cobra.Command{
-		Use: "open EXAM --data ROWS.csv", Short: "Let others verify your exam", Long: examOpenLong,
+		Use: "open EXAM --data ROWS.csv", Short: "Let others verify your exam", Long: openLong,
 		Example: "  cerberus exam open reviews --data hidden.csv",
 		Args:    cobra.ExactArgs(1),
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
-			e, err := findExam(ctx, conn, args[0], conn.Address())
+			e, err := exams.Find(ctx, conn.Client, args[0], conn.Address())
 			if err != nil {
 				return err
 			}
@@ -151,13 +110,13 @@ func newExamOpen(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func newExamRemove(env *cli.Env) *cobra.Command {
+func newRemove(env *cli.Env) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "remove EXAM", Short: "Remove an exam and its scores", Args: cobra.ExactArgs(1),
 		Example: "  cerberus exam remove reviews",
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
-			e, err := findExam(ctx, conn, args[0], cmp.Or(by, conn.Address()))
+			e, err := exams.Find(ctx, conn.Client, args[0], cmp.Or(by, conn.Address()))
 			if err != nil {
 				return err
 			}
