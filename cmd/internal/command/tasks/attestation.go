@@ -19,6 +19,7 @@ The other data that verification needs is saved in your store under --home. With
 --full it is also included in the bundle, which can then be verified offline on
 any machine.`
 
+// NewAttestation returns the command "cerberus attestation".
 func NewAttestation(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "attestation", Short: "Export the attestations of your tasks", Args: cobra.NoArgs,

@@ -2,18 +2,12 @@ package tasks
 
 import (
 	"context"
-	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
 const keysLong = `Secret keys are stored under --home with mode 0600 and are never sent to a node.
@@ -24,6 +18,7 @@ Nodes compute with evaluation keys, which are generated for the levels that a
 Brain uses and uploaded once. They are reused for every Brain that needs the
 same keys at no more levels.`
 
+// NewKeys returns the command "cerberus keys".
 func NewKeys(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "keys", Short: "Manage your secret keys", Long: keysLong,
@@ -113,7 +108,9 @@ func newKeysReplace(env *cli.Env) *cobra.Command {
 		conn.Progress.Done()
 		if err != nil {
 			return err
-		} else if env.JSON {
+		}
+
+		if env.JSON {
 			return env.PrintJSON(append([]client.KeyInfo{}, deleted...))
 		}
 
@@ -143,91 +140,25 @@ func listKeys(env *cli.Env, conn *cli.Conn) error {
 	return t.Print(env)
 }
 
-func exportKey(env *cli.Env, conn *cli.Conn, name, params, out, passFile string) error {
-	raw, err := conn.ExportKey(name, params)
-	if err != nil {
-		return err
-	}
-	defer clear(raw)
+const revokeLong = `Revoke deletes the evaluation keys derived from one of your secret keys from
+every node. Each node signs a deletion receipt. The secret key is not deleted,
+and the next ask that needs evaluation keys uploads them again. To delete both,
+run revoke and then "cerberus keys rm".`
 
-	pass, err := passphrase(env, passFile, true)
-	if err != nil {
-		return err
+func newKeysRevoke(env *cli.Env, name, params *string) *cobra.Command {
+	c := &cobra.Command{
+		Use: "revoke", Short: "Delete a key's evaluation keys on every node", Long: revokeLong,
+		Example: "  cerberus keys revoke --key work",
+		Args:    cobra.NoArgs,
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
+			p, err := conn.RevokeKeys(ctx, *name, *params)
+			if err != nil {
+				return err
+			}
+			conn.Progress.Done()
+			return printPlacement(env, p, "the cluster does not have it")
+		}),
 	}
-
-	sealed, err := keybackup.Seal(raw, pass, keybackup.Work)
-	if err != nil {
-		return err
-	}
-	return userfile.Create(out, sealed, 0o600)
-}
-
-func importKey(env *cli.Env, conn *cli.Conn, name, params, in, passFile string) error {
-	data, err := userfile.Read(in, keybackup.BytesMax)
-	if err != nil {
-		return err
-	}
-
-	pass, err := passphrase(env, passFile, false)
-	if err != nil {
-		return err
-	}
-
-	raw, err := keybackup.Open(data, pass)
-	if err != nil {
-		return usage.Errorf("%s %w", in, err)
-	}
-	defer clear(raw)
-
-	return conn.ImportKey(name, params, raw)
-}
-
-// passphrase reads a passphrase from a file's first line or from the terminal, there twice
-// when it is a new one.
-func passphrase(env *cli.Env, file string, isNew bool) (keybackup.Passphrase, error) {
-	if file != "" {
-		b, err := userfile.Read(file, 64<<10)
-		if err != nil {
-			return keybackup.Passphrase{}, err
-		}
-		return checkPassphrase(keybackup.NewPassphrase(b), isNew)
-	}
-
-	f, ok := env.In.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return keybackup.Passphrase{},
-			usage.Errorf("cannot prompt for the passphrase without a terminal; " +
-				"use --passphrase-file")
-	}
-
-	first, err := prompt(env, f, "passphrase: ")
-	if err != nil || !isNew {
-		return first, err
-	}
-
-	again, err := prompt(env, f, "confirm passphrase: ")
-	if err != nil {
-		return keybackup.Passphrase{}, err
-	}
-	if first != again {
-		return keybackup.Passphrase{}, usage.Errorf("the passphrases do not match")
-	}
-	return checkPassphrase(first, isNew)
-}
-
-func checkPassphrase(p keybackup.Passphrase, isNew bool) (keybackup.Passphrase, error) {
-	if err := p.Check(); isNew && err != nil {
-		return keybackup.Passphrase{}, usage.Wrap(err)
-	}
-	return p, nil
-}
-
-func prompt(env *cli.Env, f *os.File, text string) (keybackup.Passphrase, error) {
-	fmt.Fprint(env.Err, text)
-	b, err := term.ReadPassword(int(f.Fd()))
-	fmt.Fprintln(env.Err)
-	if err != nil {
-		return keybackup.Passphrase{}, fmt.Errorf("read passphrase: %w", err)
-	}
-	return keybackup.NewPassphrase(b), nil
+	env.AddWait(c)
+	return c
 }

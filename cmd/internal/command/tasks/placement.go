@@ -15,31 +15,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
-const removeLong = `Rm deletes one of your finished tasks, with its inputs, outputs and proof, from
-every node. Each node signs a deletion receipt. Blobs that other tasks use are
-not deleted, and neither are your evaluation keys; see "cerberus keys revoke".
-
-Nodes that do not respond are listed. They keep their copies until they
-reconnect to the cluster.`
-
-func newTaskRemove(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use: "rm TASK", Short: "Delete a finished task and its data on every node",
-		Example: "  cerberus tasks rm 3fa9c1d2",
-		Long:    removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
-		RunE: env.WithTask(func(ctx context.Context, conn *cli.Conn, id abi.TaskID) error {
-			p, err := conn.RemoveTask(ctx, id)
-			if err != nil {
-				return err
-			}
-			conn.Progress.Done()
-			return printPlacement(env, p, "kept: something else needs it")
-		}),
-	}
-	env.AddWait(c)
-	return c
-}
-
 const placementLong = `Placement asks every node that may have stored a task's data whether and when it
 did, and verifies the nodes' signatures. With -o it also saves the report, which
 "cerberus verify" can check offline.
@@ -47,7 +22,7 @@ did, and verifies the nodes' signatures. With -o it also saves the report, which
 Regions are declared by node operators and are not verified. You also trust the
 node that you ask to list all the nodes involved.`
 
-func newTaskPlacement(env *cli.Env) *cobra.Command {
+func newPlacement(env *cli.Env) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "placement TASK", Short: "Show which nodes stored a task's data, signed by each node",
@@ -77,29 +52,6 @@ func newTaskPlacement(env *cli.Env) *cobra.Command {
 	env.AddWait(c)
 	env.AddStale(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "also write the report to this new file")
-	return c
-}
-
-const revokeLong = `Revoke deletes the evaluation keys derived from one of your secret keys from
-every node. Each node signs a deletion receipt. The secret key is not deleted,
-and the next ask that needs evaluation keys uploads them again. To delete both,
-run revoke and then "cerberus keys rm".`
-
-func newKeysRevoke(env *cli.Env, name, params *string) *cobra.Command {
-	c := &cobra.Command{
-		Use: "revoke", Short: "Delete a key's evaluation keys on every node", Long: revokeLong,
-		Example: "  cerberus keys revoke --key work",
-		Args:    cobra.NoArgs,
-		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			p, err := conn.RevokeKeys(ctx, *name, *params)
-			if err != nil {
-				return err
-			}
-			conn.Progress.Done()
-			return printPlacement(env, p, "the cluster does not have it")
-		}),
-	}
-	env.AddWait(c)
 	return c
 }
 
