@@ -14,8 +14,8 @@ import (
 // namesBytesMax bounds a file of names.
 const namesBytesMax = 16 << 20
 
-// A Book has people's names for addresses. They stay on this machine. Several addresses can have one
-// name.
+// A Book has people's names for addresses. They stay on this machine. Several addresses can have
+// one name.
 type Book map[string]string
 
 // Of returns the name of an address, or else the address.

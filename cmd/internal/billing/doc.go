@@ -2,5 +2,6 @@
 // payment, receipts and their proofs, monthly statements and exports, and the corrections that an
 // admin makes.
 //
-// It may use client and the readers of files, but not the gateway, which uses it. It prints nothing.
+// It may use client and the readers of files, but not the gateway, which uses it. It prints
+// nothing.
 package billing

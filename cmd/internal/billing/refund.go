@@ -11,9 +11,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// PlanRefund returns the request that gives the payer of an answer, or of a contribution to a study,
-// its units back. It uses only verified receipts, so that no single node chooses the accounts and
-// amounts.
+// PlanRefund returns the request that gives the payer of an answer, or of a contribution to a
+// study, its units back. It uses only verified receipts, so that no single node chooses the
+// accounts and amounts.
 func PlanRefund(
 	ctx context.Context, c *client.Client, paid *VerifiedReceipt, note string,
 ) (*cerberusv1.CorrectUnitsRequest, error) {

@@ -100,10 +100,10 @@ func (r *challenged) disclosureText(brain string) string {
 
 func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores string) error {
 	files, err := auditfiles.Open(ctx, rows, scores)
-	defer files.Close()
 	if err != nil {
 		return err
 	}
+	defer files.Close()
 
 	m, err := files.OpenModel(ctx, conn.Client, auditfiles.Version{
 		Ref: ref, Author: f.author, ModuleFile: f.module,

@@ -16,9 +16,9 @@ func CheckAuthor(c *client.Certificate, author abi.Address) error {
 		client.ErrVerification, c.Model.Author, author)
 }
 
-// CheckRequester decides whether an author may answer a request for a certificate, since a dishonest
-// one can test a guess about the model. The request must come from expected or, if that is zero,
-// from a customer or from the author.
+// CheckRequester decides whether an author may answer a request for a certificate, since a
+// dishonest one can test a guess about the model. The request must come from expected or, if that
+// is zero, from a customer or from the author.
 func CheckRequester(job client.ProofJob, author, expected abi.Address) error {
 	switch {
 	case !expected.IsZero() && job.Requester != expected:

@@ -28,7 +28,7 @@ type Files struct {
 	done         []func()
 }
 
-// Open opens the files. The caller must close the result, even after an error.
+// Open opens the files. The caller must close the result.
 func Open(ctx context.Context, rows, scores string) (f *Files, err error) {
 	f = new(Files)
 	open := func(name string) (input.Source, error) {
@@ -44,11 +44,18 @@ func Open(ctx context.Context, rows, scores string) (f *Files, err error) {
 	if err == nil && scores != "" {
 		f.scores, err = open(scores)
 	}
-	return f, err
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
 }
 
-// Close closes the files.
+// Close closes the files. It does nothing if f is nil.
 func (f *Files) Close() {
+	if f == nil {
+		return
+	}
 	for _, done := range f.done {
 		done()
 	}

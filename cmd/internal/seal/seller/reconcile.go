@@ -98,7 +98,9 @@ func addReports(
 		return nil, err
 	}
 
-	missing := func(s *client.Seal) bool { return books.Covers(s) && !slices.Contains(covered, s.Name) }
+	missing := func(s *client.Seal) bool {
+		return books.Covers(s) && !slices.Contains(covered, s.Name)
+	}
 	for i := slices.IndexFunc(seals, missing); i >= 0; i = slices.IndexFunc(seals, missing) {
 		add(seals[i], false)
 	}
