@@ -60,3 +60,15 @@ func PublishCommand(modulePath string, sealed bool) string {
 func Accuracy(s client.ExamScore) string {
 	return fmt.Sprintf("%.1f %% (%.1f to %.1f)", 100*s.Accuracy, 100*s.Low, 100*s.High)
 }
+
+// Grouped writes an amount with marks between the thousands, for people.
+func Grouped(amount string) string {
+	whole, decimals, fraction := strings.Cut(amount, ".")
+	for i := len(whole) - 3; i > 0; i -= 3 {
+		whole = whole[:i] + "," + whole[i:]
+	}
+	if fraction {
+		whole += "." + decimals
+	}
+	return whole
+}

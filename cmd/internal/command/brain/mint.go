@@ -3,7 +3,6 @@ package brain
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -96,7 +95,7 @@ func agreeToCost(env *cli.Env, c *cobra.Command, what *typed.MintBrain, yes bool
 		}
 
 		conn.Progress.Done()
-		return env.Confirm(what.Route + " " + grouped(cost) + question)
+		return env.Confirm(what.Route + " " + display.Grouped(cost) + question)
 	})(c, nil)
 }
 
@@ -114,21 +113,9 @@ func printMinted(ctx context.Context, env *cli.Env, conn *cli.Conn, number uint3
 
 	l := newSlotRow(empty[i]).Licence
 	if l.LockedUntil == "" {
-		return env.Printf(" %s units were burnt for it.\n", grouped(l.Paid))
+		return env.Printf(" %s units were burnt for it.\n", display.Grouped(l.Paid))
 	}
 
 	return env.Printf(" %s units are locked until %s; until then it cannot be released.\n",
-		grouped(l.Paid), display.Day(l.lockedUntil))
-}
-
-// grouped writes an amount with marks between the thousands, for people.
-func grouped(amount string) string {
-	whole, decimals, fraction := strings.Cut(amount, ".")
-	for i := len(whole) - 3; i > 0; i -= 3 {
-		whole = whole[:i] + "," + whole[i:]
-	}
-	if fraction {
-		whole += "." + decimals
-	}
-	return whole
+		display.Grouped(l.Paid), display.Day(l.lockedUntil))
 }

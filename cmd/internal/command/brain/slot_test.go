@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -60,7 +61,7 @@ func TestGroupedAmounts(t *testing.T) {
 	for amount, want := range map[string]string{
 		"0": "0", "999": "999", "1000": "1,000", "100000": "100,000", "1234567.5": "1,234,567.5",
 	} {
-		if got := grouped(amount); got != want {
+		if got := display.Grouped(amount); got != want {
 			t.Errorf("%s is written %s", amount, got)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // size says a number of bytes.
@@ -109,14 +110,7 @@ func grouped(amount string) string {
 	if strings.HasPrefix(amount, "-") {
 		sign, amount = "−", amount[1:]
 	}
-	whole, decimals, fraction := strings.Cut(amount, ".")
-	for i := len(whole) - 3; i > 0; i -= 3 {
-		whole = whole[:i] + "," + whole[i:]
-	}
-	if fraction {
-		whole += "." + decimals
-	}
-	return sign + whole
+	return sign + display.Grouped(amount)
 }
 
 // shortAddress is enough of an address to tell it from others in a list.

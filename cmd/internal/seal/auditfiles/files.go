@@ -51,11 +51,8 @@ func Open(ctx context.Context, rows, scores string) (f *Files, err error) {
 	return f, nil
 }
 
-// Close closes the files. It does nothing if f is nil.
+// Close closes the files.
 func (f *Files) Close() {
-	if f == nil {
-		return
-	}
 	for _, done := range f.done {
 		done()
 	}

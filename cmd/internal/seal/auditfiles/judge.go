@@ -27,7 +27,6 @@ func (m *Comparison) Judge(
 ) (*audit.Verdict, error) {
 	files, err := Open(ctx, m.Rows, m.Scores)
 	if err != nil {
-		files.Close() // One of the two files may be open.
 		return nil, err
 	}
 	defer files.Close()

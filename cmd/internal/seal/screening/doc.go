@@ -1,5 +1,5 @@
-// Package screening reads the keys that a user asks a sealed list about, and describes the answers
-// for people. They get the same words when they are asked and when their record is verified.
+// Package screening reads the keys that a user asks a sealed list about, verifies a record of the
+// answers, and describes them for people, in the same words in both cases.
 //
 // It may use client, usage, display and table/input, and prints nothing.
 package screening
