@@ -23,6 +23,7 @@ Without flags, the command lists the members and their pools.`
 // memberFlags are the flags of `brain members`.
 type memberFlags struct{ anyone, listed, add, remove []string }
 
+// NewBrainMembers returns the command "cerberus brain members".
 func NewBrainMembers(env *cli.Env) *cobra.Command {
 	var f memberFlags
 	c := &cobra.Command{

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -18,10 +17,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/pool/membership"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -29,8 +27,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/sysinfo"
-	"github.com/cerberus-host/cerberus/proofs/typed"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 const workerLong = `A worker needs no open port, and keeps only a cache. It learns the cluster's
@@ -51,10 +47,12 @@ type workerFlags struct {
 	role, pool, brain, bond, setupDir string
 }
 
+// NewMine returns the command "cerberus mine".
 func NewMine(env *cli.Env) *cobra.Command {
 	return newWorker(env, "mine", "Run and prove a cluster's tasks on this machine", roleMiner)
 }
 
+// NewValidate returns the command "cerberus validate".
 func NewValidate(env *cli.Env) *cobra.Command {
 	return newWorker(env, "validate", "Check a cluster's results on this machine", roleValidator)
 }
@@ -119,18 +117,10 @@ func work(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (er
 	defer stop()
 
 	signal.Ignore(syscall.SIGPIPE) // the reader of the log may be gone before the last task
-	cfg := f.Config
 	conn.Progress.Done()
-	options := &slog.HandlerOptions{}
-	if env.Quiet {
-		options.Level = slog.LevelWarn
-	}
 
-	cfg.Log = slog.New(slog.NewTextHandler(env.Out, options))
-	if env.JSON {
-		cfg.Log = slog.New(slog.NewJSONHandler(env.Out, options))
-	}
-
+	cfg := f.Config
+	cfg.Log = newLog(env)
 	cfg.Key, err = joinPool(ctx, env, conn, f)
 	if err != nil {
 		return err
@@ -147,7 +137,8 @@ func work(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (er
 		return err
 	}
 
-	cfg.Node, cfg.Cluster = pool.WorkerService(), hex.EncodeToString(status.GetClusterId())
+	cfg.Node = pool.WorkerService()
+	cfg.Cluster = hex.EncodeToString(status.GetClusterId())
 	cfg.LearnVoters = pool.LearnVoters
 	cfg.Validator = f.role == roleValidator
 	cfg.Sandbox = conn.Sandbox
@@ -156,6 +147,19 @@ func work(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (er
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(cfg.MemoryBytes))
 
 	return worker.Run(ctx, cfg)
+}
+
+// newLog returns a worker's log, which is its only output.
+func newLog(env *cli.Env) *slog.Logger {
+	options := &slog.HandlerOptions{}
+	if env.Quiet {
+		options.Level = slog.LevelWarn
+	}
+
+	if env.JSON {
+		return slog.New(slog.NewJSONHandler(env.Out, options))
+	}
+	return slog.New(slog.NewTextHandler(env.Out, options))
 }
 
 // joinPool returns the pool's key. With --bond it creates a bonded pool, or raises its bond.
@@ -168,72 +172,31 @@ func joinPool(
 	}
 
 	path := cmp.Or(f.pool, filepath.Join(env.Home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))
-	key, err := poolKey(path, f.brain != "")
+	joined, err := membership.Join(ctx, conn.Client, membership.JoinOptions{
+		KeyFile: path, Validator: f.role == roleValidator, Brain: id, BrainRef: f.brain, Bond: f.bond,
+	})
 	if err != nil {
 		return nil, err
 	}
 
-	old, err := findPool(ctx, conn, key.Address()) // also fails if the node is too old for workers
-	switch {
-	case err != nil, f.brain == "":
-		return key, err
-	case f.bond == "" && old.GetBrain() != uint32(id):
-		return nil, usage.Errorf("you have no pool for Brain %d yet: add --bond UNITS", id)
-	case f.bond == "":
-		return key, nil
-	case old.GetBrain() != 0 && old.GetForfeited() != "0":
-		// A faulty machine that restarts must not refill its bond until the account is empty.
-		return key, env.NoticeLine("ignoring --bond, because the pool has forfeited units: check this " +
-			"machine, then run `cerberus pool bond`")
-	}
-
-	notice, err := f.setBond(ctx, conn, old, client.PoolTerms{
-		Miner:     old.GetMiner() || f.role == roleMiner,
-		Validator: old.GetValidator() || f.role == roleValidator, Brain: id, Bond: f.bond, Key: key,
-	}, display.ShellQuote(path))
-	if err != nil || env.Quiet {
-		return key, err
-	}
-	return key, env.NoticeLine(notice)
+	return joined.Key, env.NoticeLine(bondNotice(joined, display.ShellQuote(path)))
 }
 
-// setBond applies --bond to a pool whose key is in a file, and describes the outcome. The same
-// command line runs at every restart, so it never withdraws units, and a refusal is not an error if
-// the pool can already work.
-func (f *workerFlags) setBond(
-	ctx context.Context, conn *cli.Conn, old *cerberusv1.Pool, terms client.PoolTerms, file string,
-) (notice string, err error) {
-	usable := old.GetBrain() == uint32(terms.Brain) && old.GetMiner() == terms.Miner &&
-		old.GetValidator() == terms.Validator
-	had, _ := typed.ParseAmount(old.GetBond()) // a new pool has none
-	asked, _ := typed.ParseAmount(f.bond)      // check has validated it
-	terms.Bond = max(had, asked).String()
-	if !usable && f.role == roleValidator {
-		err = checkRerunBrain(ctx, conn, f.brain)
-	}
-
-	if err == nil && (!usable || asked > had) {
-		err = conn.SetPool(ctx, terms.Key.Address(), terms)
-	}
-
-	switch {
-	case usable && errors.Is(err, client.ErrRefused):
-		return fmt.Sprintf("leaving the bond at %s units: %s", had, err), nil
-	case had > asked:
+// bondNotice says what became of --bond. It is empty without that flag.
+func bondNotice(j *membership.Joined, keyFile string) string {
+	switch j.Bond {
+	case membership.BondAsAsked:
+		return fmt.Sprintf("%s units are bonded; `cerberus pool remove %s` returns them",
+			j.Asked, keyFile)
+	case membership.BondLarger:
 		return fmt.Sprintf("leaving the bond at %s units, above --bond; `cerberus pool bond %s %s` "+
-			"lowers it, with the same --home", had, file, asked), err
+			"lowers it, with the same --home", j.Had, keyFile, j.Asked)
+	case membership.BondRefused:
+		return fmt.Sprintf("leaving the bond at %s units: %s", j.Had, j.Refusal)
+	case membership.BondForfeited:
+		return "ignoring --bond, because the pool has forfeited units: check this machine, then run " +
+			"`cerberus pool bond`"
+	default:
+		return ""
 	}
-
-	return fmt.Sprintf("%s units are bonded; `cerberus pool remove %s` returns them", asked, file), err
-}
-
-// checkRerunBrain fails unless a Brain can have work for a bonded validator.
-func checkRerunBrain(ctx context.Context, conn *cli.Conn, number string) error {
-	d, err := conn.Describe(ctx, number)
-	if err == nil && d.Manifest().CheckedBy != abi.CheckRerun {
-		return usage.Errorf(
-			"a bonded validator only repeats runs, and the answers of %s are not checked "+
-				"that way: choose another Brain, or run `cerberus mine`", display.Plain(d.Name()))
-	}
-	return err
 }
