@@ -22,6 +22,7 @@ are printed but not recorded.
 
 docs/benchmarks lists the requirements and options of each area.`
 
+// New returns the hidden command "cerberus bench".
 func New(env *cli.Env) *cobra.Command {
 	var o bench.Options
 	var models []string

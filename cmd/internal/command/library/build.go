@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -16,12 +14,11 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 )
 
-const libraryBuildLong = libraryReadLong + `
+const buildLong = readLong + `
 
 A sentence encoder finds passages by meaning. Build downloads one from the
 Hugging Face Hub: for English, or a multilingual one if most texts are in
@@ -31,12 +28,12 @@ A rebuild keeps the existing file's encoder, encodes only changed passages, and
 raises the serial number, by which clients recognise a newer version. A library
 without an encoder gets one unless you pass --encoder builtin.`
 
-// libraryFileEnd is how the names of collections end.
-const libraryFileEnd = ".library"
+// fileExtension is the extension of a library's file.
+const fileExtension = ".library"
 
-// libraryBuild has the flags of the command.
-type libraryBuild struct {
-	g         *cli.Env
+// buildFlags has the flags of "library build".
+type buildFlags struct {
+	env       *cli.Env
 	name, out string
 	encoder   string
 	serial    uint64
@@ -61,12 +58,12 @@ type builtLibrary struct {
 	readReport
 }
 
-func newLibraryBuild(env *cli.Env) *cobra.Command {
-	b := &libraryBuild{g: env, reader: documentReader{g: env}}
+func newBuild(env *cli.Env) *cobra.Command {
+	b := &buildFlags{env: env, reader: documentReader{env: env}}
 	c := &cobra.Command{
 		Use:   "build DOCS…",
 		Short: "Build a library from directories of documents",
-		Long:  libraryBuildLong,
+		Long:  buildLong,
 		Example: "  cerberus library build handbook/\n" +
 			"  cerberus library build \"$(go env GOROOT)/src\" --name go --encoder builtin",
 		Args: cobra.MinimumNArgs(1),
@@ -84,7 +81,7 @@ func newLibraryBuild(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func (b *libraryBuild) run(ctx context.Context, from []string) error {
+func (b *buildFlags) run(ctx context.Context, from []string) error {
 	if b.reader.list {
 		return b.reader.printList(ctx, from)
 	}
@@ -92,18 +89,18 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 		return err
 	}
 
-	home, err := b.g.HomeDir()
+	home, err := b.env.HomeDir()
 	if err != nil {
 		return err
 	}
 
-	previous, closePrevious, err := libraryAt(b.out)
+	previous, closePrevious, err := build.OpenPrevious(b.out)
 	if err != nil {
 		return err
 	}
 	defer closePrevious()
 
-	p := cli.NewProgress(b.g)
+	p := cli.NewProgress(b.env)
 	defer p.Done()
 
 	found, err := b.reader.read(ctx, from, p)
@@ -115,8 +112,8 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 		Name: b.name, Serial: b.serial, Encoder: b.encoder, Home: home, Previous: previous,
 		Progress: p.Steps, Notice: func(text string) {
 			p.Done()
-			if !b.g.Quiet {
-				fmt.Fprintln(b.g.Err, display.Plain(text))
+			if !b.env.Quiet {
+				fmt.Fprintln(b.env.Err, display.Plain(text))
 			}
 		},
 	})
@@ -124,13 +121,12 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 		p.Done()
 		return b.reader.emptyError(found, from)
 	}
-
 	if err != nil {
 		return fmt.Errorf("build library: %w", err)
 	}
 
 	closePrevious() // Windows does not replace an open file.
-	bytes, err := writeLibrary(b.out, built.Collection)
+	bytes, err := build.WriteFile(b.out, built.Collection)
 	if err != nil {
 		return err
 	}
@@ -139,8 +135,8 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	return b.print(built, found, bytes)
 }
 
-// complete finds name and file where no flags say them.
-func (b *libraryBuild) complete(folder string) error {
+// complete fills in the defaults of --name and --out.
+func (b *buildFlags) complete(folder string) error {
 	if b.name == "" {
 		path, err := filepath.Abs(folder)
 		if err != nil {
@@ -154,80 +150,40 @@ func (b *libraryBuild) complete(folder string) error {
 	}
 
 	if b.out == "" {
-		b.out = b.name + libraryFileEnd
+		b.out = b.name + fileExtension
 	}
 	return nil
 }
 
-// libraryAt opens the library at a path, or returns nil if there is no file. Any other file is an
-// error, so that it is not overwritten. The function closes the file, and may be called again.
-func libraryAt(path string) (*library.Collection, func(), error) {
-	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, func() {}, nil
-	}
-	if err != nil {
-		return nil, nil, fmt.Errorf("open existing library: %w", err)
-	}
-
-	closeFile := func() { _ = f.Close() }
-	info, err := f.Stat()
-	if err != nil {
-		closeFile()
-		return nil, nil, fmt.Errorf("open existing library: %w", err)
-	}
-
-	c, err := library.OpenFile(f, info.Size())
-	if err != nil {
-		closeFile()
-		return nil, nil, fmt.Errorf("%s exists and is not a library that this version can read; "+
-			"choose another file with -o: %w", path, err)
-	}
-	return c, closeFile, nil
-}
-
-// writeLibrary creates or replaces a library's file, and returns its size.
-func writeLibrary(path string, c *library.Collection) (bytes int64, err error) {
-	err = atomicfile.WriteFunc(path, 0o644, func(f *os.File) error {
-		bytes, err = c.WriteTo(f)
-		return err
-	})
-	if err != nil {
-		return 0, fmt.Errorf("write library: %w", err)
-	}
-	return bytes, nil
-}
-
-func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int64) error {
+func (b *buildFlags) print(built *build.Built, found *extract.Found, bytes int64) error {
 	h := built.Header
-	changed := built.Changed
 	offline := ""
 	if built.Offline != nil {
 		offline = built.Offline.Error()
 	}
 
-	if b.g.JSON {
-		return b.g.PrintJSON(builtLibrary{
+	if b.env.JSON {
+		return b.env.PrintJSON(builtLibrary{
 			File: b.out, Bytes: bytes, Name: h.Name, Serial: h.Serial, Digest: h.Digest().String(),
-			Changed: changed, Documents: found.Documents, Passages: h.Passages,
+			Changed: built.Changed, Documents: found.Documents, Passages: h.Passages,
 			TextBytes: h.Rows * h.RowBytes, Encoder: built.Encoder, Encoded: built.Encoded,
 			Offline: offline, readReport: newReadReport(found),
 		})
 	}
 
 	version := fmt.Sprintf("serial %d", h.Serial)
-	if !changed {
+	if !built.Changed {
 		version += ", as before: the texts have not changed"
 	}
 
 	return errors.Join(
-		b.g.Printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
+		b.env.Printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
 			display.Plain(b.out), version, display.Counted(h.Passages, "passage"),
 			display.Counted(found.Documents, "document"),
 			display.Megabytes(bytes), display.Megabytes(int64(h.Rows*h.RowBytes))),
-		b.g.Printf("  %s\n", encoderLine(built)),
+		b.env.Printf("  %s\n", encoderLine(built)),
 		b.reader.printReport(found),
-		b.g.Printf("let clients ask it: cerberus library publish %q\n", display.Plain(b.out)))
+		b.env.Printf("let clients ask it: cerberus library publish %q\n", display.Plain(b.out)))
 }
 
 // encoderLine says how the vectors were computed.
@@ -237,6 +193,5 @@ func encoderLine(built *build.Built) string {
 	}
 	return fmt.Sprintf("encoder %s (%s); %s encoded, %d reused", display.Plain(built.Encoder),
 		display.Megabytes(built.Header.Module.Bytes+built.Header.Model.Bytes),
-		display.Counted(built.Encoded, "passage"),
-		built.Header.Passages-built.Encoded)
+		display.Counted(built.Encoded, "passage"), built.Header.Passages-built.Encoded)
 }

@@ -10,6 +10,7 @@ const libraryLong = `A library is a collection of texts that clients search with
 question or the results to the nodes. Build one, publish it, and search it with
 "cerberus ask NAME QUESTION". For details, see docs/other-uses/search.md.`
 
+// New returns the command "cerberus library".
 func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "library",
@@ -19,7 +20,6 @@ func New(env *cli.Env) *cobra.Command {
 			"  cerberus ask handbook \"who approves travel?\"",
 		Long: libraryLong,
 	}
-	c.AddCommand(newLibraryBuild(env), newLibraryPublish(env), newLibraryList(env),
-		newLibraryRemove(env))
+	c.AddCommand(newBuild(env), newPublish(env), newList(env), newRemove(env))
 	return c
 }

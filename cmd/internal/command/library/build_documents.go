@@ -17,7 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/library/extract"
 )
 
-const libraryReadLong = `Build packs the documents in the given directories into one library file.
+const readLong = `Build packs the documents in the given directories into one library file.
 It reads PDF, DOCX, Markdown, MDX, reStructuredText, HTML, plain text and Go
 doc comments, and names the files that it leaves out, with the reason.
 
@@ -30,7 +30,7 @@ const namedFilesMax = 5
 
 // documentReader reads the documents for "library build" and reports on them.
 type documentReader struct {
-	g       *cli.Env
+	env     *cli.Env
 	list    bool
 	options extract.Options
 }
@@ -74,14 +74,14 @@ func (r *documentReader) read(
 
 // printList reads the documents and prints the full report.
 func (r *documentReader) printList(ctx context.Context, from []string) error {
-	p := cli.NewProgress(r.g)
+	p := cli.NewProgress(r.env)
 	found, err := r.read(ctx, from, p)
 	p.Done()
 	if err != nil {
 		return err
 	}
-	if r.g.JSON {
-		return r.g.PrintJSON(newReadReport(found))
+	if r.env.JSON {
+		return r.env.PrintJSON(newReadReport(found))
 	}
 
 	return r.printReport(found)
@@ -96,7 +96,7 @@ func (r *documentReader) emptyError(found *extract.Found, from []string) error {
 // printReport names the files that were read and those that were left out: all of them with --list,
 // and otherwise a few for each reason.
 func (r *documentReader) printReport(found *extract.Found) error {
-	if r.g.JSON {
+	if r.env.JSON {
 		return nil
 	}
 
@@ -145,7 +145,7 @@ func (r *documentReader) printReport(found *extract.Found) error {
 	if offerAll {
 		out.WriteString("--all includes drafts, private comments, node_modules and ignored files\n")
 	}
-	return r.g.Printf("%s", out.String())
+	return r.env.Printf("%s", out.String())
 }
 
 // noticesOf describes the guesses and omissions in a file that was read.
