@@ -124,7 +124,8 @@ func TestMonitoringAdviceExists(t *testing.T) {
 	for _, file := range []string{
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/operate/monitor.md",
 		"docs/reference/monitoring.md", "docs/reference/metrics.md",
-		"cmd/cerberus/doctor_nodes.go", "cmd/cerberus/doctor_state.go", "internal/remedy/remedy.go",
+		"cmd/internal/doctor/clocks.go", "cmd/internal/doctor/members.go",
+		"cmd/internal/doctor/nodes.go", "cmd/internal/doctor/state.go", "internal/remedy/remedy.go",
 		"internal/health/survey.go", "internal/health/seals.go",
 	} {
 		for _, m := range command.FindAllStringSubmatch(repositoryText(t, file), -1) {

@@ -1,11 +1,6 @@
 package operate
 
 import (
-	"bytes"
-	"context"
-	"errors"
-	"io/fs"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,9 +8,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/host/port"
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
@@ -54,28 +48,14 @@ func newClusterRecover(env *cli.Env) *cobra.Command {
 				return usage.Errorf("--data-dir DIR is required: give the stopped node's data directory")
 			}
 
-			key, err := identity.LoadKey(filepath.Join(dir, "node.key"))
-			if errors.Is(err, fs.ErrNotExist) {
-				return usage.Errorf(
-					"%s has no node.key: it is not a node's data directory, or the key must be "+
-						"put back", dir)
-			}
+			self, r, err := cluster.Recover(c.Context(), cluster.RecoverOptions{
+				DataDir: dir, Keep: keep, DryRun: !yes, Now: time.Now,
+			})
 			if err != nil {
 				return err
 			}
 
-			r, err := recoverNode(c.Context(), filepath.Join(dir, "raft"), key, keep, yes)
-			if errors.Is(err, raftstore.ErrLocked) {
-				return usage.Errorf("%w: stop the node first", err)
-			}
-			if errors.Is(err, raftstore.ErrMembership) {
-				return usage.Wrap(err)
-			}
-			if err != nil {
-				return err
-			}
-
-			return printRecovery(env, newRecoveryView(key.Address(), r, yes))
+			return printRecovery(env, newRecoveryView(self, r, yes))
 		},
 	}
 
@@ -86,101 +66,29 @@ func newClusterRecover(env *cli.Env) *cobra.Command {
 	return c
 }
 
-// recoverNode looks first, to learn where the nodes to keep are reached.
-func recoverNode(
-	ctx context.Context, dir string, key *identity.Key, keep []string, yes bool,
-) (raftstore.Recovery, error) {
-	self := key.Address()
-	look, err := raftstore.Recover(dir, self, nil, true)
-	if err != nil || len(keep) == 0 && !yes {
-		return look, err
-	}
-
-	var members []raftstore.Member
-	for _, text := range append([]string{self.String()}, keep...) {
-		a, err := abi.ParseAddress(text)
-		if err != nil {
-			return look, usage.Wrap(err)
-		}
-
-		i := slices.IndexFunc(look.Before, func(m raftstore.MemberStatus) bool {
-			return m.Address == a
-		})
-		if i < 0 {
-			return look, usage.Errorf("%s is not a cluster member known to this node", a)
-		}
-
-		members = append(members, look.Before[i].Member)
-	}
-
-	// Every node that is kept has to arrive at the same list.
-	slices.SortFunc(members, func(a, b raftstore.Member) int {
-		return bytes.Compare(a.Address[:], b.Address[:])
-	})
-	if yes && look.Needed {
-		if err := checkLost(ctx, key, look.Before, members); err != nil {
-			return look, err
-		}
-	}
-	return raftstore.Recover(dir, self, slices.Compact(members), !yes)
-}
-
-// aliveWait is how long a node has to answer that may be lost.
-const aliveWait = 3 * time.Second
-
-// checkLost refuses to go on without nodes that answer: they would be a cluster of their own.
-func checkLost(
-	ctx context.Context, key *identity.Key, known []raftstore.MemberStatus, kept []raftstore.Member,
-) error {
-	ctx, stop := context.WithTimeout(ctx, aliveWait)
-	defer stop()
-
-	dialer := &port.Dialer{Certificates: identity.NewCertificates(key, time.Now), Now: time.Now}
-	answers := make(chan error, len(known))
-	for _, m := range known {
-		go func() {
-			who, err := dialer.Ask(ctx, m.Endpoint)
-			if err != nil || who != m.Address || slices.ContainsFunc(kept, func(k raftstore.Member) bool {
-				return k.Address == m.Address
-			}) {
-				answers <- nil
-				return
-			}
-			answers <- usage.Errorf(
-				"%s at %s is alive: restart this node and wait for a leader, or shut that "+
-					"node down permanently", m.Address, m.Endpoint)
-		}()
-	}
-
-	var errs []error
-	for range known {
-		errs = append(errs, <-answers)
-	}
-
-	return errors.Join(errs...)
-}
-
 // recoveryView is what a recovery does or did.
 type recoveryView struct {
 	Node string `json:"node"`
 	// Done is false if this only says what would be done.
 	Done bool `json:"done"`
-	// Needed is false if the voters are as asked for already.
-	Needed    bool        `json:"needed"`
-	LastIndex uint64      `json:"last_index"`
-	LastTerm  uint64      `json:"last_term"`
-	LastTime  string      `json:"last_time"`
-	Before    []memberRow `json:"members_before"`
-	After     []memberRow `json:"members_after"`
+	// Needed is false if the voters are already the ones to keep.
+	Needed    bool             `json:"needed"`
+	LastIndex uint64           `json:"last_index"`
+	LastTerm  uint64           `json:"last_term"`
+	LastTime  string           `json:"last_time"`
+	Before    []cluster.Member `json:"members_before"`
+	After     []cluster.Member `json:"members_after"`
 	// Copy is the file that has the log as it was.
 	Copy string `json:"copy,omitempty"`
 }
 
 func newRecoveryView(self abi.Address, r raftstore.Recovery, done bool) *recoveryView {
-	members := func(list []raftstore.MemberStatus) []memberRow {
-		out := []memberRow{}
+	members := func(list []raftstore.MemberStatus) []cluster.Member {
+		out := []cluster.Member{}
 		for _, m := range list {
-			out = append(out, memberRow{m.Address.String(), m.Endpoint, m.Voter})
+			out = append(out, cluster.Member{
+				Address: m.Address.String(), Endpoint: m.Endpoint, Voter: m.Voter,
+			})
 		}
 		return out
 	}
@@ -215,7 +123,7 @@ func printRecovery(env *cli.Env, v *recoveryView) error {
 	t := cli.NewTable("member", "endpoint", "votes now", "then")
 	for _, m := range v.Before {
 		then := "no: left out"
-		if slices.ContainsFunc(v.After, func(a memberRow) bool { return a.Address == m.Address }) {
+		if slices.ContainsFunc(v.After, func(a cluster.Member) bool { return a.Address == m.Address }) {
 			then = "yes"
 		}
 		t.Row(m.Address, m.Endpoint, m.Voter, then)

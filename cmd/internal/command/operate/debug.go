@@ -21,6 +21,7 @@ memory. It requires the admin role, and works without a leader.
 
 If --node lists several nodes, the first one that answers is profiled.`
 
+// NewDebug returns the command "cerberus debug".
 func NewDebug(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "debug", Short: "Collect profiles and support bundles (admins)", Args: cobra.NoArgs,

@@ -14,6 +14,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
+// NewRole returns the command "cerberus role".
 func NewRole(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "role", Short: "List, grant and revoke roles, or show your address",

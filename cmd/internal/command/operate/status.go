@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -47,9 +48,9 @@ type statusView struct {
 	SetupKind string `json:"setup_kind"`
 	// SetupTrusted tells whether this client trusts it.
 	SetupTrusted bool `json:"setup_trusted"`
-	// NodeSetup compares the setup that this node has loaded with the cluster's: see setupState.
-	NodeSetup string     `json:"node_setup"`
-	Proofs    proofsView `json:"attestations"`
+	// NodeSetup compares the setup that this node has loaded with the cluster's.
+	NodeSetup cluster.SetupMatch `json:"node_setup"`
+	Proofs    proofsView         `json:"attestations"`
 }
 
 type tableRow struct {
@@ -67,6 +68,7 @@ type proofsView struct {
 	Failed   uint64 `json:"failed"`
 }
 
+// NewStatus returns the command "cerberus status".
 func NewStatus(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "status",
@@ -111,20 +113,20 @@ func NewStatus(env *cli.Env) *cobra.Command {
 				"  blobs     %.1f MB stored, %.1f GB of disk free\n"+
 				"  setup     %s\n"+
 				"  proofs    %d pending, %d proved, %d settled, %d rejected, %d failed\n",
-				v.Node, ready, v.Cluster, v.Address, v.regionText(), display.Plain(v.Version), level,
-				display.Plain(v.Raft),
-				v.Applied, v.Commit, v.leaderText(), display.Plain(strings.Join(v.Engines, ", ")), v.Queued,
-				v.Running,
-				float64(v.BlobBytes)/1e6, float64(v.DiskFree)/1e9, v.setupText(), v.Proofs.Pending,
-				v.Proofs.Proved, v.Proofs.Settled, v.Proofs.Rejected, v.Proofs.Failed)
+				v.Node, ready, v.Cluster, v.Address, v.regionText(),
+				display.Plain(v.Version), level, display.Plain(v.Raft), v.Applied, v.Commit, v.leaderText(),
+				display.Plain(strings.Join(v.Engines, ", ")), v.Queued, v.Running,
+				float64(v.BlobBytes)/1e6, float64(v.DiskFree)/1e9,
+				v.setupText(),
+				v.Proofs.Pending, v.Proofs.Proved, v.Proofs.Settled, v.Proofs.Rejected, v.Proofs.Failed)
 		},
 	}
 	env.AddAccept(c)
 	return c
 }
 
-// levelText tells the level of the cluster, and who is ready for the next. The nodes are asked
-// only if there may be one.
+// levelText describes the cluster's level, and which nodes are ready for the next. It lists the
+// nodes only if there may be a next one.
 func levelText(
 	ctx context.Context, conn *cli.Conn, s *cerberusv1.GetStatusResponse,
 ) (string, error) {
@@ -135,7 +137,7 @@ func levelText(
 	if err != nil {
 		return "", err
 	}
-	return newLevels(s, nodes).text(), nil
+	return cluster.NewLevels(s, nodes).String(), nil
 }
 
 func (v *statusView) regionText() string {
@@ -156,7 +158,7 @@ func (v *statusView) leaderText() string {
 	}
 }
 
-// setupText tells of the setup what decides whether results can be verified here.
+// setupText describes the setup, and whether this client and this node can verify under it.
 func (v *statusView) setupText() string {
 	if v.Setup == "" {
 		return "none: results are not proven"
@@ -168,18 +170,16 @@ func (v *statusView) setupText() string {
 	}
 
 	switch v.NodeSetup {
-	case setupNone:
+	case cluster.SetupNone:
 		text += "\n            this node has no setup, so it neither proves nor verifies"
-	case setupDifferent:
+	case cluster.SetupDifferent:
 		text += "\n            this node has another setup, so it neither proves nor verifies"
 	}
 
 	return text
 }
 
-func newStatusView(
-	conn *cli.Conn, s *cerberusv1.GetStatusResponse,
-) (*statusView, error) {
+func newStatusView(conn *cli.Conn, s *cerberusv1.GetStatusResponse) (*statusView, error) {
 	counts := s.GetAttestations()
 	v := &statusView{
 		Node: conn.Node(), Region: s.GetRegion(), LeaderEndpoint: s.GetLeaderEndpoint(),
@@ -189,7 +189,7 @@ func newStatusView(
 		Ready: s.GetReady(), Reason: s.GetNotReadyReason(), Raft: s.GetRaftState(),
 		Commit: s.GetCommitIndex(), Applied: s.GetAppliedIndex(), Engines: s.GetEngines(),
 		Queued: s.GetTasksQueued(), Running: s.GetTasksRunning(), BlobBytes: s.GetBlobBytes(),
-		DiskFree: s.GetDiskFreeBytes(), NodeSetup: setupState(s.GetSetup(), s.GetHealth()),
+		DiskFree: s.GetDiskFreeBytes(), NodeSetup: cluster.CompareSetup(s.GetSetup(), s.GetHealth()),
 		Proofs: proofsView{
 			counts.GetPending(), counts.GetProved(), counts.GetSettled(), counts.GetRejected(),
 			counts.GetFailed(),

@@ -1,4 +1,4 @@
-package operate
+package doctor
 
 import (
 	"bytes"
@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/retry"
@@ -20,46 +21,47 @@ import (
 
 // checkState reports the faults that the replicated state shows. The true time is taken to be
 // trueOffset ahead of this machine's clock.
-func (f *findings) checkState(
-	ctx context.Context, conn *cli.Conn, nodes []*cerberusv1.Node, trueOffset time.Duration,
+func (e *examination) checkState(
+	ctx context.Context, nodes []*cerberusv1.Node, trueOffset time.Duration,
 ) {
-	h, err := conn.Health(ctx)
+	h, err := e.conn.Health(ctx)
 	if err != nil {
-		f.fail("state", err)
+		e.fail("state", err)
 		return
 	}
 	if h == nil {
-		f.skip("state", "this node's release does not report log time, lost blobs, bans or limits")
+		e.skip("state", "this node's release does not report log time, lost blobs, bans or limits")
 		return
 	}
 
-	f.add("log-time", checkLogTime(time.UnixMilli(h.GetLogTimeMs()), time.Now().Add(trueOffset)),
-		"not ahead of the clocks")
-	f.checkRisks(h, nodes)
-	f.fail("work", checkStalls(ctx, conn, h.GetStalls()))
-	f.fail("bans", checkBans(h.GetBans(), nodes))
+	now := e.config.Now().Add(trueOffset)
+	e.add("log-time", checkLogTime(time.UnixMilli(h.GetLogTimeMs()), now), "not ahead of the clocks")
+	e.checkRisks(h, nodes)
+	e.fail("work", checkStalls(ctx, e.conn.Client, h.GetStalls()))
+	e.fail("bans", checkBans(h.GetBans(), nodes))
+
 	var unmet error
 	if len(h.GetUnmetLimits()) > 0 {
 		unmet = errors.New(strings.Join(h.GetUnmetLimits(), "; "))
 	}
+	e.add("limits", unmet, "the cluster can meet its policy")
 
-	f.add("limits", unmet, "the cluster can meet its policy")
 	if until := h.GetPricesPausedUntilMs(); until > 0 {
-		f.fail("restore", fmt.Errorf("after a restore or `cluster set-time`, priced questions and admin "+
+		e.fail("restore", fmt.Errorf("after a restore or `cluster set-time`, priced questions and admin "+
 			"commands are rejected until %s at the latest, so that none is applied twice; wait, then "+
-			"run `cerberus doctor` again", utcText(until)))
+			"run `cerberus doctor` again", cluster.TimeText(until)))
 	}
 }
 
 // checkStalls names the work that no machine takes. It asks a second time, because a busy machine
 // looks idle between two tasks.
-func checkStalls(ctx context.Context, conn *cli.Conn, first []*cerberusv1.Stall) error {
+func checkStalls(ctx context.Context, c *client.Client, first []*cerberusv1.Stall) error {
 	if len(first) == 0 {
 		return nil
 	}
 
-	_ = retry.Sleep(ctx, time.Second) // the call looks at ctx
-	h, err := conn.Health(ctx)
+	_ = retry.Sleep(ctx, time.Second) // If ctx has ended, the next call fails.
+	h, err := c.Health(ctx)
 	var stalls []string
 	for _, s := range h.GetStalls() {
 		if slices.ContainsFunc(first, func(x *cerberusv1.Stall) bool {
@@ -76,18 +78,8 @@ func checkStalls(ctx context.Context, conn *cli.Conn, first []*cerberusv1.Stall)
 const stallFix = "start the missing nodes or workers (`cerberus mine`, `cerberus validate`); the " +
 	"log of a running one says why it takes no tasks"
 
-// checkLogTime fails if log time is in the future. It may be far behind in an idle cluster.
-func checkLogTime(log, now time.Time) error {
-	ahead := log.Sub(now)
-	if ahead <= clockMax {
-		return nil
-	}
-	return fmt.Errorf("log time is %s the clocks, so requests expire early or at once: correct the "+
-		"nodes' clocks, then run `cerberus cluster set-time`", offsetText(ahead))
-}
-
 // checkRisks reports on blobs, copies and seals.
-func (f *findings) checkRisks(h *cerberusv1.ClusterHealth, nodes []*cerberusv1.Node) {
+func (f *Findings) checkRisks(h *cerberusv1.ClusterHealth, nodes []*cerberusv1.Node) {
 	for _, c := range health.Checks(h, nodes) {
 		switch {
 		case c.Failed():
@@ -99,11 +91,9 @@ func (f *findings) checkRisks(h *cerberusv1.ClusterHealth, nodes []*cerberusv1.N
 		}
 	}
 	if !h.GetSurveyed() {
-		f.skip(health.CheckCopies, noSurvey)
+		f.skip(health.CheckCopies, cluster.ErrNoSurvey.Error())
 	}
 }
-
-const noSurvey = "this node's release does not report missing copies, studies or the members of seals"
 
 // checkBans names the nodes that get no priced tasks.
 func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
@@ -112,7 +102,7 @@ func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
 		errs = append(errs, fmt.Errorf("%s was unreachable or too slow while it held a priced task, "+
 			"and is banned from priced tasks until %s; the ban ends by itself, or with "+
 			"`cerberus cluster unban 0x%x`", health.NodeName(b.GetNode(), nodes),
-			utcText(b.GetUntilMs()), b.GetNode()))
+			cluster.TimeText(b.GetUntilMs()), b.GetNode()))
 	}
 	return errors.Join(errs...)
 }
@@ -165,13 +155,12 @@ func tableFix(name string) string {
 }
 
 // checkNotices warns an owner of licences that are about to be reclaimed.
-func (f *findings) checkNotices(owner abi.Address, slots []*cerberusv1.Brain) {
+func (f *Findings) checkNotices(owner abi.Address, slots []*cerberusv1.Brain) {
 	for _, b := range slots {
 		if l := b.GetLicence(); l.GetNoticeEndsMs() > 0 && bytes.Equal(l.GetOwner(), owner[:]) {
-			f.warn("licence",
-				fmt.Sprintf("your Brain %d is idle, and can be reclaimed from %s; to keep it, "+
-					"ask it or activate a version", b.GetNumber(),
-					display.Day(time.UnixMilli(l.GetNoticeEndsMs()))))
+			day := display.Day(time.UnixMilli(l.GetNoticeEndsMs()))
+			f.warn("licence", fmt.Sprintf("your Brain %d is idle, and can be reclaimed from %s; to keep it, "+
+				"ask it or activate a version", b.GetNumber(), day))
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package operate
+package cluster
 
 import (
 	"strings"

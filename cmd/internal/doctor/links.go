@@ -1,9 +1,8 @@
-package operate
+package doctor
 
 import (
 	"slices"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -38,7 +37,7 @@ func findCuts(reports []nodeReport) (cuts cutLinks) {
 }
 
 // check names the failed links. Nodes that are not listed are named as the client reached them.
-func (c cutLinks) check(nodes []*cerberusv1.Node, reached []cli.NodeContact) error {
+func (c cutLinks) check(nodes []*cerberusv1.Node, reached []Contact) error {
 	nodes = slices.Clone(nodes)
 	for _, r := range reached {
 		nodes = append(nodes, &cerberusv1.Node{Address: r.Status.GetNodeAddress(), Endpoint: r.URL})

@@ -1,21 +1,15 @@
-package operate
+package doctor
 
 import (
 	"context"
-	"net/http"
-	"net/http/httptest"
 	"strings"
-	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // TestDoctorKnowsClusters: what is wrong with a cluster is found, with its remedy, and nothing
@@ -110,7 +104,7 @@ func TestDoctorWaitsForSignsOfLife(t *testing.T) {
 
 // reportsOf returns the report of a node of an earlier release, whose status has no NodeHealth.
 func reportsOf(s *cerberusv1.GetStatusResponse) []nodeReport {
-	return nodeReports([]cli.NodeContact{{Status: s}}, nil, time.Time{})
+	return nodeReports([]Contact{{Status: s}}, nil, time.Time{})
 }
 
 func TestDoctorKnowsClocksAndStores(t *testing.T) {
@@ -155,39 +149,20 @@ func TestDoctorKnowsClocksAndStores(t *testing.T) {
 // TestDoctorWaitsForAnElection checks that a leader's failure a moment ago is not reported as a
 // cluster without a leader.
 func TestDoctorWaitsForAnElection(t *testing.T) {
-	n := hosttest.Start(t, time.Now, nil)
-	var calls atomic.Int32
-	status, err := n.Admin.Nodes.GetStatus(t.Context(), &cerberusv1.GetStatusRequest{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	path, handler := cerberusv1connect.NewNodeServiceHandler(electing{status: status, calls: &calls})
-	mux := http.NewServeMux()
-	mux.Handle(path, handler)
-	server := httptest.NewServer(mux)
-	defer server.Close()
-	env := &cli.Env{Home: t.TempDir(), Node: server.URL}
-	var out findings
-	reached := reachAfterElection(t.Context(), env, &out)
-	if len(reached) != 1 || !reached[0].Status.GetReady() || len(out) != 0 {
-		t.Errorf("reached %v with findings %v", reached, out)
-	}
-}
+	synctest.Test(t, func(t *testing.T) {
+		elected := time.Now().Add(time.Second)
+		e := &examination{config: Config{
+			Addresses: []string{"node"},
+			Contact: func(context.Context, string) (Contact, error) {
+				return Contact{Status: &cerberusv1.GetStatusResponse{Ready: time.Now().After(elected)}}, nil
+			},
+		}}
 
-// electing is a node that is ready from the second request for its status.
-type electing struct {
-	cerberusv1connect.UnimplementedNodeServiceHandler
-
-	status *cerberusv1.GetStatusResponse
-	calls  *atomic.Int32
-}
-
-func (e electing) GetStatus(
-	context.Context, *cerberusv1.GetStatusRequest,
-) (*cerberusv1.GetStatusResponse, error) {
-	status := proto.CloneOf(e.status)
-	status.Ready = e.calls.Add(1) > 1
-	return status, nil
+		reached := e.reachAfterElection(t.Context())
+		if len(reached) != 1 || !reached[0].ready() || len(e.Findings) != 0 {
+			t.Errorf("reached %v with findings %v", reached, e.Findings)
+		}
+	})
 }
 
 func TestDoctorChoosesTheCheapestBrain(t *testing.T) {

@@ -1,4 +1,4 @@
-package operate
+package cluster
 
 import (
 	"strings"
@@ -55,11 +55,11 @@ func TestWhoHoldsTheLevelBack(t *testing.T) {
 				" (:1) leads with a program that is too old",
 		},
 	} {
-		l := newLevels(&cerberusv1.GetStatusResponse{Level: c.level, LevelKnown: c.known}, c.nodes)
-		if got := l.text(); got != c.want {
+		l := NewLevels(&cerberusv1.GetStatusResponse{Level: c.level, LevelKnown: c.known}, c.nodes)
+		if got := l.String(); got != c.want {
 			t.Errorf("%s: %s", name, got)
 		}
-		if blocked := l.blocked() != nil; blocked != strings.Contains(c.want, "not ready") {
+		if blocked := l.Blocked() != nil; blocked != strings.Contains(c.want, "not ready") {
 			t.Errorf("%s: blocked: %t", name, blocked)
 		}
 	}
