@@ -159,6 +159,7 @@ func checkSetups(setup *cerberusv1.Setup, nodes []*cerberusv1.Node) (string, err
 			continue
 		}
 		switch cluster.CompareSetup(setup, n.GetHealth()) {
+		case cluster.SetupSame, cluster.SetupUnreported:
 		case cluster.SetupNone:
 			wrong = append(wrong, cluster.NodeText(n)+" has no setup")
 		case cluster.SetupDifferent:

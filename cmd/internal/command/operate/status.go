@@ -170,6 +170,7 @@ func (v *statusView) setupText() string {
 	}
 
 	switch v.NodeSetup {
+	case cluster.SetupSame, cluster.SetupUnreported:
 	case cluster.SetupNone:
 		text += "\n            this node has no setup, so it neither proves nor verifies"
 	case cluster.SetupDifferent:

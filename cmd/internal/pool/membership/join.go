@@ -23,7 +23,7 @@ type JoinOptions struct {
 	// Without a Brain, the pool is taken as it is.
 	Brain    abi.BrainID
 	BrainRef string
-	// Bond is the least amount to bond, in its canonical spelling. If it is empty, the pool must exist.
+	// Bond is the least amount to bond, in its canonical spelling. Without it, the pool must exist.
 	Bond string
 }
 
@@ -55,8 +55,8 @@ const (
 
 // Join finds the pool of a worker that starts. With a bond it creates the pool, or raises its bond.
 //
-// The same options are used at every restart, so Join never withdraws units, and a refusal is not an
-// error if the pool can already work.
+// The same options are used at every restart, so Join never withdraws units, and a refusal is not
+// an error if the pool can already work.
 func Join(ctx context.Context, c *client.Client, o JoinOptions) (*Joined, error) {
 	key, err := loadKey(o.KeyFile, o.Brain != 0)
 	if err != nil {

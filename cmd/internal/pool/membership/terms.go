@@ -12,8 +12,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Admit adds a pool that is trusted like a node, or changes its terms. With keepAccount, a pool that
-// exists keeps the account that gets its pay.
+// Admit adds a pool that is trusted like a node, or changes its terms. With keepAccount, an
+// existing pool keeps the account that gets its pay.
 func Admit(
 	ctx context.Context, c *client.Client, pool abi.Address, terms client.PoolTerms, keepAccount bool,
 ) error {
