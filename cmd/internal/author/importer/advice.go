@@ -28,7 +28,9 @@ func (f Format) advise(
 	ctx context.Context, o spec.Options, missed *judge.LimitError, final *report.Report,
 ) error {
 	progress := o.Progress
-	o.Explain, o.Price, o.Retry = nil, nil, true
+	o.Explain = nil
+	o.Price = nil
+	o.Retry = true
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
 	try := missed.Try
 	if o.RoundCuts != 0 && final != nil && final.Sealed.Moved > 0 {
@@ -38,24 +40,30 @@ func (f Format) advise(
 				accepting(o, final).LimitFlags(o),
 		}
 	}
+
 	if o.Sealed {
 		missed.What = "as a sealed Brain, " + missed.What
 		if missed.Share < judge.AnotherModel || missed.Slow {
 			return spec.Problem{What: missed.What, Try: sealedAdvice}
 		}
+
 		finer := o
-		if finer.AnswerBits = abi.AnswerBitsMax; o.AnswerBits < finer.AnswerBits {
+		finer.AnswerBits = abi.AnswerBitsMax
+		if o.AnswerBits < finer.AnswerBits {
 			if _, err := f.attempt(ctx, finer); err == nil {
 				return spec.Problem{What: missed.What, Try: fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
 			}
 		}
 	}
+
 	if free, flags := unforced(o); flags != "" {
 		if _, err := f.attempt(ctx, free); err == nil {
 			try = append(try, "omit "+flags)
 		}
 	}
-	looser, next := o, missed
+
+	looser := o
+	next := missed
 	for range relaxationsMax {
 		if final != nil {
 			try = append(try, "accept that with "+accepting(looser, final).LimitFlags(o))
@@ -64,6 +72,7 @@ func (f Format) advise(
 		if next.Agree != nil {
 			looser.Agree = min(looser.Agree, *next.Agree)
 		}
+
 		looser.MaxError = max(looser.MaxError, next.MaxError)
 		d, err := f.attempt(ctx, looser)
 		if ctx.Err() != nil {
@@ -73,11 +82,14 @@ func (f Format) advise(
 			try = append(try, "accept that with "+looser.LimitFlags(o))
 			break
 		}
+
 		if !errors.As(err, &next) {
 			return fmt.Errorf("%s; with looser limits: %w", missed.What, err)
 		}
+
 		final = finalReport(d, looser)
 	}
+
 	if try == nil {
 		try = []string{"provide more rows, or train a smaller model"}
 	}
@@ -121,5 +133,6 @@ func unforced(o spec.Options) (spec.Options, string) {
 	if o.Params != "" && !o.Bootstrap {
 		o.Params, flags = "", append(flags, "--params")
 	}
+
 	return o, strings.Join(flags, " and ")
 }

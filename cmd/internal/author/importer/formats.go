@@ -71,6 +71,7 @@ func formatAmong(table []Format, path string) (Format, error) {
 	case table[at].foreign != nil:
 		return Format{}, table[at].foreign(path)
 	}
+
 	return table[at], nil
 }
 

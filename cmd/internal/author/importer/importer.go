@@ -158,12 +158,14 @@ func nameOf(given, path string) (string, error) {
 		}
 		return given, nil
 	}
+
 	name := strings.Map(func(r rune) rune {
 		if !abi.ValidName(string(r)) {
 			return '-'
 		}
 		return r
 	}, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
+
 	name = strings.Trim(name[:min(len(name), abi.NameBytesMax)], "-. ")
 	return cmp.Or(name, "model"), nil
 }

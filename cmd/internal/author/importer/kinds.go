@@ -22,7 +22,10 @@ func KindOf(path, reported string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	count, curved, vectors := 0, false, false
+
+	count := 0
+	curved := false
+	vectors := false
 	for _, n := range m.Nodes {
 		vectors = vectors || n.From == "SVMClassifier"
 		if n.Forest != nil {
@@ -30,6 +33,7 @@ func KindOf(path, reported string) (string, error) {
 		}
 		curved = curved || slices.Contains([]string{"Sigmoid", "Softmax"}, n.Op)
 	}
+
 	switch {
 	case vectors:
 		return KindVectors, nil
@@ -40,5 +44,6 @@ func KindOf(path, reported string) (string, error) {
 	case curved:
 		return KindBoosted, nil // a forest adds up shares, which need no curve
 	}
+
 	return KindForest, nil
 }

@@ -25,6 +25,7 @@ func withOffer(
 	if !deep || !errors.Is(refusal, spec.ErrModel) || o.Bootstrap || o.Retry {
 		return refusal
 	}
+
 	offer := bootstrapOffer(ctx, v, t, o)
 	if offer == "" {
 		return cmp.Or(ctx.Err(), refusal)
@@ -45,14 +46,20 @@ func bootstrapOffer(ctx context.Context, v *split.View, t *inputs.Table, o spec.
 	if params, err := fhe.ParamsByName(o.Params); err == nil && !params.Bootstraps() {
 		o.Params, omit = "", append(omit, "--params")
 	}
-	if o.Bootstrap = true; o.CheckBootstrap() != nil {
+
+	o.Bootstrap = true
+	if o.CheckBootstrap() != nil {
 		return ""
 	}
-	offer, budget := "pass --bootstrap", network.OfferBudget()
+
+	offer := "pass --bootstrap"
+	budget := network.OfferBudget()
 	if omit != nil {
 		// Only check the operators: the view may have lost its max pooling.
-		offer, budget = offer+" without "+strings.Join(omit, " and "), network.Budget{}
+		offer = offer + " without " + strings.Join(omit, " and ")
+		budget = network.Budget{}
 	}
+
 	progress := o.Progress
 	o.Progress = func(text string) { progress("estimating the cost of bootstrapping: " + text) }
 	d, err := network.Bootstrapped(ctx, v, t, o, budget)
@@ -63,6 +70,7 @@ func bootstrapOffer(ctx context.Context, v *split.View, t *inputs.Table, o spec.
 	case err != nil:
 		return ""
 	}
+
 	return offer + ", which takes " + report.BootstrapText(d.Report.Costs) +
 		". Its accuracy has not been tested"
 }

@@ -37,10 +37,12 @@ func Deploy(ctx context.Context, d *Draft, params *fhe.Params) (Deployment, erro
 	if err := d.dropLargeRow(ctx); err != nil {
 		return Deployment{}, err
 	}
+
 	budget, err := keyBudget(ctx, d)
 	if err != nil {
 		return Deployment{}, err
 	}
+
 	m.RotationKeysMax = budget
 	out, err := price(ctx, d)
 	// Composed rotations round more often, which can cost proven bits. A Plan's constants can take a
@@ -48,20 +50,24 @@ func Deploy(ctx context.Context, d *Draft, params *fhe.Params) (Deployment, erro
 	if bits := out.Costs.ProvenBits; err == nil && budget != 0 && bits < toleranceBits &&
 		bits >= -budgetBitsMax && !m.IsSealed() {
 		m.RotationKeysMax = 0
-		if out, err = price(ctx, d); err == nil && out.Costs.ProvenBits <= max(0, bits) {
+		out, err = price(ctx, d)
+		if err == nil && out.Costs.ProvenBits <= max(0, bits) {
 			m.RotationKeysMax = budget
 			out, err = price(ctx, d)
 		}
 	}
+
 	if err != nil {
 		return Deployment{}, err
 	}
 	if out.Costs.HonestBits < HonestBitsMin {
 		return Deployment{}, ErrNoise
 	}
+
 	m.ToleranceBits = min(toleranceBits, out.Costs.ProvenBits)
 	if m.ToleranceBits < 1 {
-		m.ToleranceBits, m.CheckedBy = 0, abi.CheckRerun
+		m.ToleranceBits = 0
+		m.CheckedBy = abi.CheckRerun
 	}
 	return out, nil
 }
@@ -79,23 +85,28 @@ func keyBudget(ctx context.Context, d *Draft) (int, error) {
 	if d.Block || d.Manifest.IsSealed() && len(d.Model) > largeModel {
 		return 0, nil
 	}
+
 	free, err := preview(ctx, d, 0)
 	if err != nil {
 		return 0, err
 	}
-	low, high := 1, free.keys
+
+	low := 1
+	high := free.keys
 	for low < high {
 		middle := (low + high) / 2
 		next, err := preview(ctx, d, middle)
 		if err != nil && !errors.Is(err, fhe.ErrLimit) {
 			return 0, err
 		}
+
 		if err == nil && next.slowdown(free) <= proofRatio {
 			high = middle
 		} else {
 			low = middle + 1
 		}
 	}
+
 	if high == free.keys {
 		return 0, nil
 	}
@@ -117,11 +128,13 @@ func preview(ctx context.Context, d *Draft, keys int) (effort, error) {
 		if err != nil {
 			return effort{}, err
 		}
+
 		options.RotationKeysMax = keys
 		plan, err := squeeze.Preview(p, blob, options)
 		if err != nil {
 			return effort{}, err
 		}
+
 		e := effort{keys: len(plan.Galois), work: squeeze.Work(plan)}
 		if d.Manifest.IsSealed() {
 			return e, nil
@@ -146,11 +159,13 @@ func DeployDots(ctx context.Context, d *Draft, params *fhe.Params, frac int) (De
 	// dotScaleMin is the smallest useful scale of the input, in bits.
 	const dotScaleMin = 14
 	m := d.Manifest
-	m.Params, m.ToleranceBits = params.Name(), toleranceBits
+	m.Params = params.Name()
+	m.ToleranceBits = toleranceBits
 	for scale := DotBits - frac; scale >= dotScaleMin; scale-- {
 		for i := range m.Inputs {
 			m.Inputs[i].ScaleBits = scale
 		}
+
 		out, err := price(ctx, d)
 		if ctx.Err() != nil {
 			return Deployment{}, ctx.Err()
@@ -162,6 +177,7 @@ func DeployDots(ctx context.Context, d *Draft, params *fhe.Params, frac int) (De
 			break
 		}
 	}
+
 	return Deployment{}, fmt.Errorf("%w: the scores do not fit at any scale", spec.ErrModel)
 }
 
@@ -172,6 +188,7 @@ func Interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
 		value T
 		err   error
 	}
+
 	done := make(chan result, 1)
 	if ctx.Err() == nil {
 		go func() {
@@ -179,6 +196,7 @@ func Interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
 			done <- result{value, err}
 		}()
 	}
+
 	select {
 	case r := <-done:
 		return r.value, r.err
@@ -195,7 +213,8 @@ const rerunNote = "no precision can be proven, so the Brain is of the class reru
 // Finish completes the costs of a deployment, begins its report, and seals it if the options say
 // so.
 func (job *Job) Finish(ctx context.Context, out Deployment, scores Scores) (*Draft, error) {
-	d, o := out.Draft, job.Options
+	d := out.Draft
+	o := job.Options
 	d.factorMax = out.Compiled.FactorMax
 	if d.Manifest.NeedsRerun() && !o.Sealed {
 		d.Notes = append(d.Notes, rerunNote)

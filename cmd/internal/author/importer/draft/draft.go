@@ -71,12 +71,15 @@ func (d *Draft) Write(ctx context.Context) (*report.Report, error) {
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
 	}
+
 	dir := filepath.Join(o.Out, o.Name)
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // Only a sealed model is secret.
 		return nil, err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		path, mode := filepath.Join(dir, name), os.FileMode(0o644)
+		path := filepath.Join(dir, name)
+		mode := os.FileMode(0o644)
 		if o.Sealed && name == modelFile {
 			mode = 0o600
 			_ = os.Remove(path) // An older file would keep its mode.
@@ -85,12 +88,14 @@ func (d *Draft) Write(ctx context.Context) (*report.Report, error) {
 			return nil, err
 		}
 	}
+
 	built, err := toolchain.Build(ctx, toolchain.BuildOptions{
 		Dir: dir, Out: o.Out, Compiler: o.Compiler, Faces: d.Faces, Garbled: &o.Garbled,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	d.Report.Module, d.Report.ModulePath = built.Module, built.ModulePath
 	return d.Report, nil
 }

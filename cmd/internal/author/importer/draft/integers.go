@@ -24,7 +24,8 @@ const roundingShift = 3 << 51
 // one half. The model's last steps and its label then start from the exact score. gains has the
 // factor from the outputs to each score, or is nil if the recipe's first line has it for all.
 func (job *Job) RoundScores(d *Draft, sums []integral.Sum, gains []float64) error {
-	up, down := make([]float64, len(sums)), make([]float64, len(sums))
+	up := make([]float64, len(sums))
+	down := make([]float64, len(sums))
 	if first, ok := d.Recipe.Decode[0].(*recipe.Scores); ok && gains == nil {
 		gains = slices.Repeat([]float64{first.Gain}, len(sums))
 	}
@@ -41,7 +42,8 @@ func (job *Job) RoundScores(d *Draft, sums []integral.Sum, gains []float64) erro
 			return err
 		}
 		if worst < integral.ErrorMax {
-			up[k], down[k] = roundingShift, -roundingShift
+			up[k] = roundingShift
+			down[k] = -roundingShift
 			rounded++
 		} else {
 			tooLarge = max(tooLarge, worst)
@@ -116,7 +118,8 @@ func (d *Draft) worstError(gain, magnitude float64, slots []inputs.Slot) (float6
 // errorBeyondFaces returns the error of an output that neither a face nor the manifest states: the
 // quantisation of the weights, and the proven bound or else the noise.
 func (d *Draft) errorBeyondFaces(o abi.Output) float64 {
-	m, costs := d.Manifest, d.Report.Costs
+	m := d.Manifest
+	costs := d.Report.Costs
 	if m.Params == abi.ParamsForest || m.StatesErrors() {
 		return 0
 	}
@@ -134,7 +137,8 @@ func leastFactor(sphere *recipe.Sphere, slots []inputs.Slot) float64 {
 	squares := 1.0
 	largest := make(map[int]float64) // by column, the most that a category adds to the squares
 	for i, s := range slots {
-		centre, weight := sphere.Axes[2*i], sphere.Axes[2*i+1]
+		centre := sphere.Axes[2*i]
+		weight := sphere.Axes[2*i+1]
 		unset := float64(centre * centre * weight * weight)
 		set := float64((1 - centre) * (1 - centre) * weight * weight)
 
@@ -145,6 +149,7 @@ func leastFactor(sphere *recipe.Sphere, slots []inputs.Slot) float64 {
 		}
 		squares += unset + increase
 	}
+
 	return 1 / math.Sqrt(squares)
 }
 

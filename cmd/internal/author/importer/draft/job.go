@@ -53,9 +53,11 @@ func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
 		Answer:      abi.Answer{Labels: job.Judge.Labels, Numbers: job.Judge.Numbers},
 		IntendedUse: cmp.Or(job.Options.IntendedUse, t.Client.Summary(job.Options.Name)),
 	}
+
 	if job.Options.Sealed {
 		m.Model.Sealed = &abi.Sealed{AnswerBits: job.Options.AnswerBits}
 	}
+
 	if job.Judge.Labels == nil {
 		m.Task = abi.TaskRegress
 	} else if job.Judge.Named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
@@ -66,5 +68,6 @@ func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
 			m.Answer.Numbers = append(m.Answer.Numbers, judge.Confidence)
 		}
 	}
+
 	return m
 }

@@ -33,8 +33,10 @@ func price(ctx context.Context, d *Draft) (Deployment, error) {
 		if err == nil {
 			out.Compiled, err = squeeze.CompileWith(p, blob, encode.New(), options)
 		}
+
 		if err == nil {
-			out.Draft, out.program = d, p
+			out.Draft = d
+			out.program = p
 			out.Costs, err = costsOf(d.Manifest, out.Compiled)
 		}
 		return out, err
@@ -59,24 +61,29 @@ func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (spec.Costs, error) {
 	if len(compiled.Factors) > 0 {
 		compiled.FactorMax = FactorMax
 	}
+
 	cost := compiled.Plan.Cost()
 	c := spec.Costs{
 		Params: m.Params, Levels: cost.Depth, KeyBytes: cost.KeyBytes, UploadBytes: cost.InputBytes,
 		DownloadBytes: cost.OutputBytes, NodeBytes: cost.KeyBytes + cost.EncodedBytes + cost.Peak,
 	}
+
 	// The analysis of noise is for slots, but the scores of a block end in coefficients. Their noise
 	// is below the finest rounding of an answer.
 	if compiled.Squeezer == string(squeeze.VersionBlock) {
-		c.Params, c.HonestBits = compiled.Plan.Params.Name(), abi.AnswerBitsMax
+		c.Params = compiled.Plan.Params.Name()
+		c.HonestBits = abi.AnswerBitsMax
 		return c, nil
 	}
 	if layout, ok := squeeze.SideBySide(compiled.Plan); ok && !m.IsSealed() {
 		c.Rows = layout.Rows
 	}
+
 	noise, err := compiled.Noise()
 	if err != nil {
 		return spec.Costs{}, err
 	}
+
 	for i, o := range noise.Outputs {
 		of := 0
 		for _, d := range m.Outputs {
@@ -84,6 +91,7 @@ func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (spec.Costs, error) {
 				of++
 			}
 		}
+
 		if i == 0 || o.ProvenBits+of < c.ProvenBits {
 			c.ProvenBits = o.ProvenBits + of
 		}
@@ -91,5 +99,6 @@ func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (spec.Costs, error) {
 			c.HonestBits = o.HonestBits + of
 		}
 	}
+
 	return c, nil
 }

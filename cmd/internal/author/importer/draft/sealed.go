@@ -15,7 +15,8 @@ import (
 // them by running the Plan again.
 func (job *Job) seal(out Deployment, scores Scores) error {
 	d := out.Draft
-	d.Manifest.ToleranceBits, d.Manifest.CheckedBy = 0, abi.CheckRerun
+	d.Manifest.ToleranceBits = 0
+	d.Manifest.CheckedBy = abi.CheckRerun
 	if err := d.addDeployed(out, d.Report.Costs); err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ func (d *Draft) dropLargeRow(ctx context.Context) error {
 	if !d.Forest || d.Block || len(d.Model) <= largeModel {
 		return nil
 	}
+
 	plan, err := Interruptible(ctx, func() (*fhe.Plan, error) {
 		p, blob, options, err := d.Program()
 		if err != nil {
@@ -31,6 +32,7 @@ func (d *Draft) dropLargeRow(ctx context.Context) error {
 		d.Block = true
 		return nil
 	}
+
 	return err
 }
 
@@ -58,6 +60,7 @@ func (job *Job) addBlock(ctx context.Context, d *Draft) error {
 			"table row by row")
 		return nil
 	}
+
 	if err == nil && job.Options.Price != nil {
 		err = job.Options.Price(out.Compiled, &out.Costs)
 	}

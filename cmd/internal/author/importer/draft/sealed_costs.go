@@ -35,21 +35,26 @@ func clientUS(speed estimate.Speed, e report.Estimate, columns int) int64 {
 // AddPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
 // of [sealing.CheckKinds].
 func (d *Draft) AddPlan(p *sealing.Plan, costs *spec.Costs) {
-	r, kind := d.Report, sealing.KindOf(p.Face)
+	r := d.Report
+	kind := sealing.KindOf(p.Face)
 	costs.MemoryBytes, costs.MemberBytes = p.Memory()
 	costs.Rows, costs.DownloadBytes = p.Scheme.Rows(), int64(p.Scheme.AnswerBytes())
-	costs.ProvenBits, costs.ProveUS = 0, 0
+	costs.ProvenBits = 0
+	costs.ProveUS = 0
 	if d.Faces == nil {
 		d.rounding, r.Costs = p.Scheme, *costs
 	}
+
 	d.Faces, r.Plans = append(d.Faces, p.Face), append(r.Plans, kind)
 	switch kind {
 	case sealing.Row:
 		d.Module.Row = p.Face
 	case sealing.Block:
-		d.Module.Block, r.Block = p.Face, costs
+		d.Module.Block = p.Face
+		r.Block = costs
 	case sealing.Long:
-		d.Module.Long, r.Long = p.Face, costs
+		d.Module.Long = p.Face
+		r.Long = costs
 	}
 }
 
@@ -71,19 +76,23 @@ func (d *Draft) SummariseSeal(results []map[string][]float64, speed estimate.Spe
 // estimate returns the cost of a table. Like a client, it fills the largest blocks first, and gives
 // the rest a block of its own only if it has enough rows.
 func (d *Draft) estimate(rows int, speed estimate.Speed) report.Estimate {
-	r, e := d.Report, report.Estimate{Rows: rows}
+	r := d.Report
+	e := report.Estimate{Rows: rows}
 	for i, kind := range slices.Backward(r.Plans) {
-		c, least := &r.Costs, 1
+		c := &r.Costs
+		least := 1
 		switch {
 		case kind == sealing.Long:
 			c, least = r.Long, d.Module.LongRowsMin()
 		case i > 0:
 			c, least = r.Block, d.Module.RowsMin(r.Block.Rows)
 		}
+
 		size := max(1, c.Rows)
 		if rows < least || least > size {
 			continue
 		}
+
 		calls := int64((rows-least)/size + 1)
 		asked := min(rows, int(calls)*size)
 		rows -= asked

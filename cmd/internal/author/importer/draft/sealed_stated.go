@@ -41,7 +41,8 @@ func (d *Draft) stateErrors(results []map[string][]float64) error {
 		return err
 	}
 
-	errs, sizes := make(map[string][]float64), make(map[string][]float64)
+	errs := make(map[string][]float64)
+	sizes := make(map[string][]float64)
 	for _, values := range results {
 		for name, ends := range enclosure.Decode(d.Recipe.Decode, values, bounds).Numbers {
 			if num.Finite(ends[0]) && num.Finite(ends[1]) {

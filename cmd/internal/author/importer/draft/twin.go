@@ -34,24 +34,30 @@ func NewTwin(d *Draft) (*Twin, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	source, err := brainsrc.Read(files[manifestFile], func(name string) ([]byte, error) {
 		return files[name], nil
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	follower := func(r recipe.Recipe) brain.Brain {
 		text := r.Text()
 		return follow.New(func() string { return text })
 	}
+
 	w := &Twin{
 		Manifest: source.Manifest, factorMax: d.factorMax,
 		encoder: follower(recipe.Recipe{Encode: d.Recipe.Encode}),
 		decoder: follower(recipe.Recipe{Decode: d.Recipe.Decode}),
 	}
-	if w.Texts, err = about.ParseSource(files[aboutFile], w.Manifest); err != nil {
+
+	w.Texts, err = about.ParseSource(files[aboutFile], w.Manifest)
+	if err != nil {
 		return nil, err
 	}
+
 	program, err := nativerun.Infer(follower(*d.Recipe), abi.Digest{}, w.Manifest, nil)
 	if err == nil {
 		w.program, err = fhe.NewTwin(program, fhe.ReadModel(source.Model))
@@ -68,6 +74,7 @@ func (w *Twin) Results(request []byte) (map[string][]float64, error) {
 	if err := w.Texts.CheckNumbers(w.Manifest, parsed.Number); err != nil {
 		return nil, err
 	}
+
 	run, err := hostcall.NewEncode(abi.Digest{}, w.Manifest, nil, parsed)
 	if err != nil {
 		return nil, err
@@ -75,6 +82,7 @@ func (w *Twin) Results(request []byte) (map[string][]float64, error) {
 	if err := nativerun.Run(run, w.encoder, brain.RunEncode); err != nil {
 		return nil, err
 	}
+
 	vectors, err := run.Inputs()
 	if err != nil {
 		return nil, err
@@ -104,15 +112,18 @@ func (w *Twin) Disturbed(results map[string][]float64, bits, label int) []map[st
 	if classes == 1 {
 		signs = signs[:2]
 	}
+
 	divisor := func(o abi.Output) bool { return o.Name == SumVector || o.Name == FactorVector }
 	if slices.ContainsFunc(w.Manifest.Outputs, divisor) {
 		for _, s := range signs {
 			signs = append(signs, [3]float64{s[0], s[1], -1})
 		}
 	}
+
 	var out []map[string][]float64
 	for _, s := range signs {
-		variant, score := make(map[string][]float64), 0
+		variant := make(map[string][]float64)
+		score := 0
 		for _, o := range w.Manifest.Outputs {
 			values := slices.Clone(results[o.Name])
 			for i := range values {
@@ -125,7 +136,9 @@ func (w *Twin) Disturbed(results map[string][]float64, bits, label int) []map[st
 			}
 			variant[o.Name] = values
 		}
+
 		out = append(out, variant)
 	}
+
 	return out
 }

@@ -44,6 +44,7 @@ func (e *Ensemble) tieWidth(r *report.Report) float64 {
 	if r.Costs.Params == abi.ParamsForest {
 		return 2 * r.Sealed.Rounding
 	}
+
 	bits := min(draft.QuantisedBits, r.Costs.HonestBits-spareBits)
 	width := math.Ldexp(slices.Max(e.Gains)*draft.ScoreSize, -bits)
 	if r.Sealed != nil {
@@ -62,18 +63,22 @@ func (e *Ensemble) decode(lines []recipe.Line, r *report.Report, end split.Endin
 		num.AddScaled(factors, 1/largest, e.Gains)
 		scale = append(scale, &recipe.TimesNumbers{Numbers: factors})
 	}
+
 	scale = append(scale, &recipe.PlusNumbers{Numbers: e.Offset})
 	if e.positive {
 		scale = append(scale, &recipe.Form{Form: recipe.Positive})
 	}
+
 	var out []recipe.Line
 	for _, line := range lines {
 		if _, reads := line.(*recipe.Scores); !reads {
-			out, scale = append(out, scale...), nil
+			out = append(out, scale...)
+			scale = nil
 		}
 		if _, labels := line.(*recipe.Labels); labels && e.positive && end.Bias == nil {
 			out = append(out, &recipe.Ties{Within: e.tieWidth(r)})
 		}
+
 		if ties, ok := line.(*recipe.Ties); ok {
 			t, _ := end.Threshold()
 			width := e.tieWidth(r)
@@ -83,7 +88,9 @@ func (e *Ensemble) decode(lines []recipe.Line, r *report.Report, end split.Endin
 			}
 			ties.Within = split.ThresholdTies(t, width)
 		}
+
 		out = append(out, line)
 	}
+
 	return out
 }

@@ -67,10 +67,12 @@ type Node struct {
 // Read translates the trees of a model. Its scores must be affine in their outputs.
 func Read(ctx context.Context, v *split.View, c *inputs.Client) (*Ensemble, error) {
 	m := v.Mapper(ctx, c)
-	nodes, atoms := graph.Forests(v.Model, v.Ending.Scores), []string{split.ClientVector}
+	nodes := graph.Forests(v.Model, v.Ending.Scores)
+	atoms := []string{split.ClientVector}
 	if len(v.Analysis.Steps) > 1 {
 		return nil, nonlinear(v, nodes[0])
 	}
+
 	for _, n := range nodes {
 		if len(v.Shape(n.Inputs[0])) == 0 || v.Shape(n.Outputs[0]) == nil {
 			return nil, spec.Problem{What: fmt.Sprintf("the trees of %s do not make one prediction per row",
@@ -78,10 +80,12 @@ func Read(ctx context.Context, v *split.View, c *inputs.Client) (*Ensemble, erro
 		}
 		atoms = append(atoms, n.Outputs[0])
 	}
+
 	scores, err := m.Affine(v.Ending.Scores, atoms)
 	if err != nil {
 		return nil, err
 	}
+
 	scores = v.Ending.Mixed(scores)
 	e := New(scores.Offset)
 	e.trusted = v.Model.Producer == exporter
@@ -91,12 +95,17 @@ func Read(ctx context.Context, v *split.View, c *inputs.Client) (*Ensemble, erro
 		if at < 0 || len(graph.Forests(v.Model, nodes[at].Inputs[0])) > 0 {
 			return nil, combined(nodes[0])
 		}
-		n, input, weights := nodes[at], nodes[at].Inputs[0], part.Dense()
+
+		n := nodes[at]
+		input := nodes[at].Inputs[0]
+		weights := part.Dense()
 		if known[input] == nil {
-			if known[input], err = sources(ctx, v.Model, c, input); err != nil {
+			known[input], err = sources(ctx, v.Model, c, input)
+			if err != nil {
 				return nil, err
 			}
 		}
+
 		for _, t := range n.Forest.Trees {
 			if err := ctx.Err(); err != nil {
 				return nil, err
@@ -106,6 +115,7 @@ func Read(ctx context.Context, v *split.View, c *inputs.Client) (*Ensemble, erro
 			}
 		}
 	}
+
 	if len(e.Reaches) == 0 {
 		return nil, spec.Problem{
 			What: "the trees have no splits, so the model answers the same to every request",
@@ -152,6 +162,7 @@ func (e *Ensemble) add(
 		if v.yesOf >= 0 {
 			out[v.yesOf].Yes = len(out)
 		}
+
 		b := &t[v.at]
 		if b.Test == "" {
 			values := num.NewGrid(1, scores.Rows)
@@ -162,6 +173,7 @@ func (e *Ensemble) add(
 			e.Leaves, e.Depth = e.Leaves+1, max(e.Depth, v.depth)
 			continue
 		}
+
 		s := &from[b.Column]
 		if s.invalid || !num.Finite(s.factor) {
 			return spec.Problem{
@@ -170,8 +182,10 @@ func (e *Ensemble) add(
 				Try: "train the trees on the original columns",
 			}
 		}
+
 		q, inverted := s.question(n.Forest, b, &c.Columns[s.Column])
-		yes, no := b.Yes, b.No
+		yes := b.Yes
+		no := b.No
 		if inverted {
 			yes, no = no, yes
 		}
@@ -179,6 +193,7 @@ func (e *Ensemble) add(
 			open = append(open, visit{no, -1, v.depth})
 			continue
 		}
+
 		rounded := s.scaled || !n.Forest.Exact && !e.trusted
 		if s.codes == nil && (rounded || c.Columns[s.Column].Calculated()) {
 			e.narrowed[s.Column] = true
@@ -186,11 +201,13 @@ func (e *Ensemble) add(
 		if s.doubtful(b) {
 			e.Doubtful[s.Column] = true
 		}
+
 		reaches, seen := e.Reaches[q.Feature]
 		e.Reaches[q.Feature] = (reaches || !seen) && (b.Test == "<" || b.Test == ">=") == (s.factor > 0)
 		open = append(open, visit{yes, len(out), v.depth + 1}, visit{no, -1, v.depth + 1})
 		out = append(out, Node{Question: q})
 	}
+
 	e.Trees = append(e.Trees, out)
 	return nil
 }
@@ -222,14 +239,18 @@ func (e *Ensemble) centre() (low, high []float64) {
 	for _, t := range e.Trees {
 		count := float64(len(t)/2 + 1)
 		for k := range e.Offset {
-			mean, least, greatest := 0.0, math.Inf(1), math.Inf(-1)
+			mean := 0.0
+			least := math.Inf(1)
+			greatest := math.Inf(-1)
 			for values := range t.Leaves {
 				mean += values[k] / count
 				least, greatest = min(least, values[k]), max(greatest, values[k])
 			}
+
 			for values := range t.Leaves {
 				values[k] -= mean
 			}
+
 			e.Offset[k] += mean
 			low[k], high[k] = low[k]+least-mean, high[k]+greatest-mean
 		}
@@ -250,15 +271,18 @@ func (e *Ensemble) Normalise(separate bool) error {
 		if !separate {
 			reach = max(num.MaxAbs(low), num.MaxAbs(high))
 		}
+
 		if !num.Finite(reach) || !num.Finite(e.Offset[k]) {
 			return spec.Problem{
 				What: "a leaf of the trees has a value that is not finite",
 				Try:  "train the model on finite targets",
 			}
 		}
+
 		_, exponent := math.Frexp(max(reach, 0x1p-200) * room / draft.ScoreSize)
 		e.Gains[k] = math.Ldexp(1, exponent)
 	}
+
 	for _, t := range e.Trees {
 		for values := range t.Leaves {
 			for k := range values {
@@ -266,6 +290,7 @@ func (e *Ensemble) Normalise(separate bool) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -273,7 +298,8 @@ func (e *Ensemble) Normalise(separate bool) error {
 func (e *Ensemble) Scores(t *inputs.Table, rows []int) num.Grid {
 	out := num.NewGrid(len(rows), len(e.Offset))
 	for i, at := range rows {
-		row, sums := t.Rows[at], out.Row(i)
+		row := t.Rows[at]
+		sums := out.Row(i)
 		copy(sums, e.Offset)
 		for _, nodes := range e.Trees {
 			n := 0
@@ -283,6 +309,7 @@ func (e *Ensemble) Scores(t *inputs.Table, rows []int) num.Grid {
 				if values := t.Client.Columns[q.Column].Values; values != nil {
 					v = float64(slices.Index(values, row[q.Column].Text))
 				}
+
 				if q.Answer(v) {
 					n = nodes[n].Yes
 				} else {
@@ -343,6 +370,7 @@ func (e *Ensemble) ChooseReasonGain() {
 		}
 		num.AddScaled(bounds, 1, largest)
 	}
+
 	e.Reasons.Gain = sealing.PublicGain(slices.Max(bounds))
 }
 

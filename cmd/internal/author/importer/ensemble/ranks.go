@@ -21,6 +21,7 @@ func (e *Ensemble) Rank(c *inputs.Client) {
 	for q := range e.Branches {
 		wide[q.Column] = wide[q.Column] || q.Exact != nil
 	}
+
 	for q := range e.Branches {
 		if !wide[q.Column] {
 			continue
@@ -30,12 +31,15 @@ func (e *Ensemble) Rank(c *inputs.Client) {
 		}
 		c.Columns[q.Column].Cuts = append(c.Columns[q.Column].Cuts, q.Exact...)
 	}
+
 	for i := range c.Columns {
 		if col := &c.Columns[i]; wide[i] {
 			slices.Sort(col.Cuts)
-			col.Cuts, e.Reaches[Feature{Column: i}] = slices.Compact(col.Cuts), false
+			col.Cuts = slices.Compact(col.Cuts)
+			e.Reaches[Feature{Column: i}] = false
 		}
 	}
+
 	for q := range e.Branches {
 		for k, t := range q.Exact {
 			at, _ := slices.BinarySearch(c.Columns[q.Column].Cuts, t)
@@ -66,9 +70,11 @@ func (e *Ensemble) RoundingWarnings(t *inputs.Table) []string {
 			}
 		}
 	}
+
 	if names == nil {
 		return nil
 	}
+
 	return []string{fmt.Sprintf("32-bit floats cannot tell neighbouring values apart in %s, so a row "+
 		"can take another branch than in the trained model; subtract an offset before training, or "+
 		"use Python's export without a grid, which keeps 64 bits behind scalers and imputers",
@@ -79,12 +85,14 @@ func (e *Ensemble) RoundingWarnings(t *inputs.Table) []string {
 // that are too large for a float32 to hold that many.
 func mergesIn32Bits(rows [][]inputs.Cell, column int) bool {
 	for unit := 1.0; unit <= 1e6; unit *= 10 {
-		largest, fits := 0.0, true
+		largest := 0.0
+		fits := true
 		for _, row := range rows {
 			if v := row[column].Number; num.Finite(v) {
 				largest, fits = max(largest, math.Abs(v)), fits && math.Round(v*unit)/unit == v
 			}
 		}
+
 		if fits {
 			v := float32(largest)
 			return float64(num.After(v)-v)*unit > 1

@@ -69,6 +69,7 @@ func probesOf(c *inputs.Client) (base []inputs.Cell, list []probe) {
 			}
 		}
 	}
+
 	return base, list
 }
 
@@ -99,22 +100,29 @@ func sources(
 		}
 		return graph.GridOf(values[tensor]), nil
 	}
+
 	g, err := run([][]inputs.Cell{base, base})
 	if err != nil {
 		return nil, err
 	}
-	first, out := g.Row(0), make([]source, g.Cols)
+
+	first := g.Row(0)
+	out := make([]source, g.Cols)
 	for i, v := range first {
 		out[i].offset = v
 	}
+
 	for batch := range slices.Chunk(probes, max(1, split.ProbeValuesMax/(len(probes)+len(out)))) {
 		cells := [][]inputs.Cell{base} // With two rows or more, a Squeeze cannot remove the batch.
 		for _, p := range batch {
 			cells = append(cells, p.row(c, base))
 		}
-		if g, err = run(cells); err != nil {
+
+		g, err = run(cells)
+		if err != nil {
 			return nil, err
 		}
+
 		for k, p := range batch {
 			for i, v := range g.Row(k + 1) {
 				s := &out[i]
@@ -124,6 +132,7 @@ func sources(
 			}
 		}
 	}
+
 	inexact := func(v float64) bool { return !num.Identical(v, float64(float32(v))) }
 	for i := range out {
 		s := &out[i]
@@ -131,6 +140,7 @@ func sources(
 		plain := s.factor == 1 && s.offset == 0 && !col.Text && !col.Formula.Rounds()
 		s.scaled = s.factor != 0 && !plain || slices.ContainsFunc(s.codes, inexact)
 	}
+
 	return out, nil
 }
 
@@ -138,7 +148,9 @@ func sources(
 // the probe's column is unit.
 func (s *source) observe(p probe, col *inputs.Column, unit, first, v float64) {
 	if !s.varies {
-		s.Feature, s.varies, s.missing = p.Feature, true, first
+		s.Feature = p.Feature
+		s.varies = true
+		s.missing = first
 	}
 	switch {
 	case s.Feature != p.Feature:
@@ -150,10 +162,12 @@ func (s *source) observe(p probe, col *inputs.Column, unit, first, v float64) {
 			s.codes = slices.Repeat([]float64{first}, len(col.Values))
 		}
 		s.codes[p.category] = v
+
 	case math.IsNaN(p.number):
 		s.missing = v
 	case p.number < 0:
-		s.factor, s.offset = (first-v)/(2*unit), (first+v)/2
+		s.factor = (first - v) / (2 * unit)
+		s.offset = (first + v) / 2
 	default:
 		want := float64(s.factor*unit*p.number) + s.offset
 		s.invalid = s.invalid || !(math.Abs(v-want) <= 1e-6*(math.Abs(first)+math.Abs(s.offset)))
@@ -243,6 +257,7 @@ func (s *source) question(
 			q.Sentinels = f.Absent
 		}
 	}
+
 	q.Missing = s.varies && col.Empty && !col.Text && s.holds(f, b, s.missing) != inverted
 	return q, inverted
 }
@@ -257,10 +272,12 @@ func (s *source) setThresholds(
 	if b.Test != "in" {
 		points = append(points, b.Edge)
 	}
+
 	points = slices.DeleteFunc(points, func(p float64) bool { return !num.Finite(p) })
 	if len(points) == 0 {
 		return b.Holds(0) // An infinite threshold separates only missing values.
 	}
+
 	slices.Sort(points)
 	points = slices.Compact(points)
 	up := math.Inf(1) // The element moves this way as the column grows.
@@ -268,13 +285,16 @@ func (s *source) setThresholds(
 		slices.Reverse(points)
 		up = -up
 	}
+
 	first = b.Holds(math.Nextafter(points[0], -up))
 	below := first
 	for _, p := range points {
-		at, above := b.Holds(p), b.Holds(math.Nextafter(p, up))
+		at := b.Holds(p)
+		above := b.Holds(math.Nextafter(p, up))
 		if slices.Contains(f.Absent, p) {
 			at = b.MissingYes
 		}
+
 		centre, width := (p-s.offset)/s.factor, s.tolerance(p)/math.Abs(s.factor)
 		add := func(exact float64, rounded float32) {
 			if wide {
@@ -282,14 +302,17 @@ func (s *source) setThresholds(
 			}
 			q.Thresholds = append(q.Thresholds, num.Writable(rounded))
 		}
+
 		if at != below {
 			add(math.Nextafter(p, math.Inf(-1)), num.Before(float32(centre-width)))
 		}
 		if above != at {
 			add(p, float32(centre+width))
 		}
+
 		below = above
 	}
+
 	slices.Sort(q.Thresholds)
 	return first
 }

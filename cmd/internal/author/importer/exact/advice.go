@@ -52,7 +52,8 @@ func (s *sealer) advise(
 
 	withCuts := func(l listing) *keyedForest {
 		g := base.keyed(e, l, s.Judge.Labels == nil)
-		g.AnswerBits, g.Record = f.AnswerBits, f.Record
+		g.AnswerBits = f.AnswerBits
+		g.Record = f.Record
 		return g
 	}
 
@@ -154,7 +155,8 @@ func (f *keyedForest) shallowerSavesUpload() bool {
 // the work of a long block. A comparison takes about as long as a leaf for every 8 bits of its key.
 func (f *keyedForest) longKeys() (phrase string, share float64) {
 	var unrounded, wide []string
-	long, all := 0, 8*sealing.Leaves(f.Trees...)
+	long := 0
+	all := 8 * sealing.Leaves(f.Trees...)
 	for _, k := range f.columns {
 		work := len(k.cuts) * k.lattice.Bits
 		all += work
@@ -188,9 +190,10 @@ func (k *keyColumn) isWhole() bool {
 // fewerLeaves returns the settings that make a forest fast.
 func (f *keyedForest) fewerLeaves() string {
 	trees := min(len(f.Trees)-1, fastLeaves/16)
-	return fmt.Sprintf("train at most %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
-		"in LightGBM, depth=%d in CatBoost), or raise min_samples_leaf; in a boosting machine, lower "+
-		"interactions or max_interaction_bins", trees, fastLeaves/trees,
+	return fmt.Sprintf(
+		"train at most %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
+			"in LightGBM, depth=%d in CatBoost), or raise min_samples_leaf; in a boosting machine, lower "+
+			"interactions or max_interaction_bins", trees, fastLeaves/trees,
 		num.ShiftFor(float64(fastLeaves/trees+1))-1)
 }
 
@@ -202,12 +205,14 @@ func (f *keyedForest) tooLarge(fitting int) UnfitError {
 			show.Count(len(f.Trees)-1, "tree"), leaves, show.Count(len(f.columns), "column")),
 		Try: "train on fewer columns",
 	}
+
 	if fitting > 0 {
 		p.Try = fmt.Sprintf("train at most %s of this size, or %d leaves in all (n_estimators, "+
 			"max_leaf_nodes)", show.Count(fitting, "tree"), sealing.Leaves(f.Trees[:fitting]...))
 	} else if leaves > fastLeaves {
 		p.Try += ", or " + f.fewerLeaves()
 	}
+
 	if columns, share := f.longKeys(); share > 0.5 {
 		p = spec.Problem{
 			What: p.What + ", mostly because of " + columns,
@@ -223,7 +228,8 @@ func (f *keyedForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 	const effect = " make tables slow; "
 
 	first, last := plans[0], plans[len(plans)-1]
-	leaves, slow := sealing.Leaves(f.Trees...), last.RowSteps() > slowInTable
+	leaves := sealing.Leaves(f.Trees...)
+	slow := last.RowSteps() > slowInTable
 	large := last.Cost.InputBytes > largeRow*int64(last.Scheme.Rows())
 	switch columns, share := f.longKeys(); {
 	case !last.Face.IsLong(): // It gets the warning of [keyedForest.noLongWarning].
@@ -258,6 +264,7 @@ func (f *keyedForest) slowRowCause() string {
 			categorical = append(categorical, f.columns[i].col.Name)
 		}
 	}
+
 	switch leaves := sealing.Leaves(f.Trees...); {
 	case categorical != nil:
 		return "the many categories of " + show.List(categorical)

@@ -54,12 +54,14 @@ func (f *keyedForest) keyed(e *ensemble.Ensemble, l listing, separate bool) *key
 			g.moved += num.Bit(!k.lattice.Has(k.compared(t)))
 		}
 	}
+
 	g.convert(e, separate)
 	if e.Additive != nil {
 		g.additive = true
 		g.Parameters = max(1, e.Additive.Parameters/len(e.Offset)) // Each score is an equation.
 		g.Approximation = e.Additive.Error / math.Abs(slices.MinFunc(g.gains, byMagnitude))
 	}
+
 	g.Measure()
 	if n := g.reasons.Count(); n > 0 { // An answer reveals a step of each group.
 		g.Shape.Copies = (g.Shape.Copies + n - 1) / n
@@ -92,11 +94,13 @@ func byMagnitude(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)
 // [keyedForest.chooseKeys] was given, since the answers are indexed by the addresses of questions.
 func (f *keyedForest) convert(e *ensemble.Ensemble, separate bool) {
 	n := len(e.Offset)
-	low, high := make([]float64, n), make([]float64, n)
+	low := make([]float64, n)
+	high := make([]float64, n)
 	f.mirrored = n == 2 && e.Gains[0] == e.Gains[1]
 	for _, t := range e.Trees {
 		for k := range n {
-			least, greatest := math.Inf(1), math.Inf(-1)
+			least := math.Inf(1)
+			greatest := math.Inf(-1)
 			for values := range t.Leaves {
 				least, greatest = min(least, values[k]), max(greatest, values[k])
 				f.mirrored = f.mirrored && math.Abs(values[0]+values[1]) < 0x1p-26
@@ -104,24 +108,29 @@ func (f *keyedForest) convert(e *ensemble.Ensemble, separate bool) {
 			low[k], high[k] = low[k]+least, high[k]+greatest
 		}
 	}
+
 	// The offset is public, so it is a round number near the middle of the range. An exact middle
 	// would be a sum of leaves.
-	middles, spans := make([]float64, n), make([]float64, n)
+	middles := make([]float64, n)
+	spans := make([]float64, n)
 	for k := range n {
 		half, middle := (high[k]-low[k])/2*e.Gains[k], e.Offset[k]+float64((low[k]+high[k])/2*e.Gains[k])
 		offset := sealing.PublicOffset(middle, half)
 		f.offsets = append(f.offsets, offset)
 		middles[k], spans[k] = (e.Offset[k]-offset)/e.Gains[k], half+math.Abs(middle-offset)
 	}
+
 	if f.mirrored { // The scores share the last tree too, so their offsets must keep their sum.
 		f.offsets[0], spans[0] = float64(float32(e.Offset[0]+e.Offset[1]))-f.offsets[1], spans[1]
 	}
+
 	for _, span := range spans {
 		if !separate {
 			span = slices.Max(spans)
 		}
 		f.gains = append(f.gains, sealing.PublicGain(span))
 	}
+
 	leaf := func(values, effects []float64) *forest.Tree {
 		out := make([]int64, n+f.reasons.Count())
 		for g, v := range effects {
@@ -132,24 +141,31 @@ func (f *keyedForest) convert(e *ensemble.Ensemble, separate bool) {
 		}
 		return &forest.Tree{Values: out[num.Bit(f.mirrored):]}
 	}
+
 	var subtree func(t ensemble.Tree, at int) *forest.Tree
 	subtree = func(t ensemble.Tree, at int) *forest.Tree {
 		if t[at].Values != nil {
 			return leaf(t[at].Values, t[at].Effects)
 		}
+
 		a := f.answers[&t[at].Question]
-		test, no, yes := f.columns[a.column].test(a.stepFunction), at+1, t[at].Yes
+		test := f.columns[a.column].test(a.stepFunction)
+		no := at + 1
+		yes := t[at].Yes
 		if test.inverted {
 			no, yes = yes, no
 		}
 		if len(test.set) == 0 {
 			return subtree(t, no)
 		}
+
 		return &forest.Tree{Column: a.column, Set: test.set, No: subtree(t, no), Yes: subtree(t, yes)}
 	}
+
 	for _, t := range e.Trees {
 		f.Trees = append(f.Trees, subtree(t, 0))
 	}
+
 	f.Trees = append(f.Trees, leaf(middles, nil))
 	f.Shape.Scores = n - num.Bit(f.mirrored) + f.reasons.Count()
 	if f.mirrored {

@@ -86,25 +86,32 @@ type keyTest struct {
 func (f *keyedForest) chooseKeys(
 	ctx context.Context, e *ensemble.Ensemble, t *inputs.Table, known []int,
 ) error {
-	c, rows := t.Client, make([][]inputs.Cell, len(known))
+	c := t.Client
+	rows := make([][]inputs.Cell, len(known))
 	for i, at := range known {
 		rows[i] = t.Rows[at]
 	}
-	features, bySource := make(map[int]*pullback), make(map[int]*keyColumn)
+
+	features := make(map[int]*pullback)
+	bySource := make(map[int]*keyColumn)
 	// sets has the features that are tested for membership, as the codes of categories are.
-	cuts, sets := make(map[int][]float64), make(map[int]bool)
+	cuts := make(map[int][]float64)
+	sets := make(map[int]bool)
 	for q := range e.Branches {
 		cuts[q.Column] = append(cuts[q.Column], stepFunctionOf(q).cuts...)
 		sets[q.Column] = sets[q.Column] || len(q.Thresholds) > 1
 	}
+
 	for at := range c.Columns {
 		if _, tested := e.Reaches[ensemble.Feature{Column: at}]; !tested {
 			continue
 		}
+
 		g, err := c.FunctionOf(at)
 		if err != nil {
 			return err
 		}
+
 		if bySource[g.Source] == nil {
 			k := &keyColumn{
 				index: g.Source, col: &c.Columns[g.Source], values: inputs.FiniteIn(rows, g.Source),
@@ -112,24 +119,30 @@ func (f *keyedForest) chooseKeys(
 			slices.Sort(k.values)
 			bySource[g.Source], f.columns = k, append(f.columns, k)
 		}
+
 		features[at] = newPullback(g, bySource[g.Source], cuts[at])
 	}
+
 	f.answers = make(map[*ensemble.Question]columnAnswer)
 	for q := range e.Branches {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+
 		p := features[q.Column]
 		answer := p.of(stepFunctionOf(q))
 		if sets[q.Column] && p.key.col.Formula.Integral() {
 			answer = answer.onIntegers()
 		}
+
 		f.answers[q] = columnAnswer{answer, slices.Index(f.columns, p.key)}
 		p.key.cuts = append(p.key.cuts, f.answers[q].cuts...)
 	}
+
 	for _, k := range f.columns {
 		k.chooseLattice()
 	}
+
 	return nil
 }
 
@@ -137,16 +150,20 @@ func (f *keyedForest) chooseKeys(
 func (k *keyColumn) test(s stepFunction) keyTest {
 	t := keyTest{inverted: s.first}
 	if k.col.Numeric() && k.col.Empty && k.col.Absent == "" && s.missing != s.first {
-		t.set, t.inverted = forest.Set{0}, s.missing
+		t.set = forest.Set{0}
+		t.inverted = s.missing
 	}
+
 	for _, cut := range s.cuts {
-		key, last := k.keyOf(cut), len(t.set)-1
+		key := k.keyOf(cut)
+		last := len(t.set) - 1
 		if last >= 0 && t.set[last] == key { // The answer changes twice in the same place.
 			t.set = t.set[:last]
 		} else {
 			t.set = append(t.set, key)
 		}
 	}
+
 	return t
 }
 
@@ -197,14 +214,17 @@ func (k *keyColumn) chooseLattice() {
 	if slices.ContainsFunc(k.cuts, func(t float64) bool { return num.Widen(floor32(t)) != t }) {
 		float = 64
 	}
+
 	k.lattice = recipe.Lattice{Float: float, Bits: float}
 	values, cuts := k.values, make([]float64, len(k.cuts))
 	if k.col.Values != nil {
 		values = []float64{float64(len(k.col.Values) - 1)}
 	}
+
 	for i, t := range k.cuts {
 		cuts[i] = k.compared(t)
 	}
+
 	for decimals := range decimalsMax + 1 {
 		per := math.Pow10(decimals)
 		between := func(v float64) bool {
@@ -213,6 +233,7 @@ func (k *keyColumn) chooseLattice() {
 		if !k.col.Banded && slices.ContainsFunc(values, between) {
 			continue
 		}
+
 		for _, l := range []recipe.Lattice{
 			{Float: float, Per: int(per), Window: 1},
 			{Float: float, Per: 2 * int(per), Window: recipe.WindowWide},
@@ -231,7 +252,8 @@ func spanning(l recipe.Lattice, numbers []float64) recipe.Lattice {
 	last := 0.0
 	for _, v := range numbers {
 		multiple := math.Round(v * float64(l.Per))
-		last, l.Signed = max(last, math.Abs(multiple)), l.Signed || multiple < 0
+		last = max(last, math.Abs(multiple))
+		l.Signed = l.Signed || multiple < 0
 	}
 	// There are two more keys than cuts.
 	l.Bits = bits.Len64((uint64(min(last, 0x1p55))+1)*uint64(l.Window)+1) + num.Bit(l.Signed)
@@ -245,11 +267,13 @@ func (f *keyedForest) lines(c *inputs.Client) []recipe.Line {
 	for _, k := range f.columns {
 		slots = append(slots, inputs.Slot{Column: k.index})
 	}
+
 	c.Send(slots)
 	out := slices.Concat([]recipe.Line{
 		&recipe.Vector{Name: inputs.VectorName, Length: f.Shape.Length()},
 	},
 		c.RequestLines(), c.FormulaLines())
+
 	to := recipe.Place{Vector: inputs.VectorName}
 	for _, k := range f.columns {
 		value := k.col.Value()
@@ -260,8 +284,10 @@ func (f *keyedForest) lines(c *inputs.Client) []recipe.Line {
 			}
 			out, value = append(out, l), recipe.Computed(l.Name)
 		}
+
 		out = append(out, &recipe.Key{To: to, Of: value, Lattice: k.lattice})
 		to.Slot += k.lattice.Elements()
 	}
+
 	return append(out, c.Clamps()...)
 }

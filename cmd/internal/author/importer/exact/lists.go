@@ -32,15 +32,18 @@ func keyBits(columns []*keyColumn) (n int) {
 // useBins gives lists to the binned columns, unless that saves less than a sixth of a row's bits.
 // Lists need a guest with which older clients are slow.
 func useBins(columns []*keyColumn, widths map[string]float64) {
-	lists, saved := make(map[*keyColumn]recipe.Lattice), 0
+	lists := make(map[*keyColumn]recipe.Lattice)
+	saved := 0
 	for _, k := range columns {
 		if k.col.Values != nil || k.col.Banded || len(k.values) == 0 {
 			continue
 		}
 		if l := k.binList(cmp.Or(widths[k.col.Name], commonStep(k.values))); l.Bits+1 < k.lattice.Bits {
-			lists[k], saved = l, saved+k.lattice.Bits-l.Bits
+			lists[k] = l
+			saved = saved + k.lattice.Bits - l.Bits
 		}
 	}
+
 	if 6*saved >= keyBits(columns) {
 		for k, l := range lists {
 			k.lattice = l
@@ -58,17 +61,20 @@ func decimal(v float64, digits int) float64 {
 // the rounding to 32 bits. It returns 0 if there is none.
 func commonStep(values []float64) float64 {
 	for decimals := range decimalsMax + 1 {
-		per, step := math.Pow10(decimals), 0.0
+		per := math.Pow10(decimals)
+		step := 0.0
 		if slices.ContainsFunc(values, func(v float64) bool {
 			return float32(math.Round(v*per)/per) != float32(v) || math.Abs(v*per) > 0x1p53
 		}) {
 			continue
 		}
+
 		for _, v := range values {
 			for n := math.Abs(math.Round(v * per)); n != 0; {
 				step, n = n, math.Mod(step, n)
 			}
 		}
+
 		return step / per
 	}
 	return 0
@@ -84,11 +90,14 @@ func commonStep(values []float64) float64 {
 // author may have computed them in any of these ways.
 func (k *keyColumn) binList(step float64) recipe.Lattice {
 	best, low, high := k.lattice, slices.Min(k.values), slices.Max(k.values)
-	first, last := math.Round(low/step), math.Round(high/step)
+	first := math.Round(low / step)
+	last := math.Round(high / step)
 	if !(last-first <= binsMax && max(-first, last) < 1<<20 && max(-low, high, step) < 1e30) {
 		return best
 	}
-	middle, margin := (first+last)/2*step, 2*(last-first)+8
+
+	middle := (first + last) / 2 * step
+	margin := 2*(last-first) + 8
 	var forms [3][]float64
 	for i := first - margin; i <= last+margin; i++ {
 		if i >= 0 || low < 0 {
@@ -97,16 +106,19 @@ func (k *keyColumn) binList(step float64) recipe.Lattice {
 			}
 		}
 	}
+
 	// CatBoost separates missing values with the lowest float as a threshold.
 	var fixed []float64
 	if len(k.cuts) > 0 && floor32(k.cuts[0]) == -math.MaxFloat32 {
 		fixed = append(fixed, k.compared(k.cuts[0]))
 	}
+
 	for _, multiples := range forms {
 		for _, cuts := range binCuts(multiples, best.Float) {
 			if !k.within(recipe.ListOf(best.Float, slices.Concat(fixed, cuts))) {
 				continue
 			}
+
 			among := sort.SearchFloat64s(cuts, high) - sort.SearchFloat64s(cuts, low)
 			slices.SortStableFunc(cuts, func(a, b float64) int {
 				return cmp.Compare(math.Abs(a-middle), math.Abs(b-middle))
@@ -120,6 +132,7 @@ func (k *keyColumn) binList(step float64) recipe.Lattice {
 			}
 		}
 	}
+
 	return best
 }
 
@@ -139,6 +152,7 @@ func binCuts(values []float64, float int) (lists [][]float64) {
 					nearest, other = append(nearest, float64(float32(v))), append(other, float64(floor32(v)))
 					continue
 				}
+
 				below, nearest = append(below, math.Nextafter(v, math.Inf(-1))), append(nearest, v)
 				switch {
 				case a == 0:
@@ -181,12 +195,16 @@ func (k keyColumn) listed(asked listing) *keyColumn {
 	case asked.round != 0 && k.col.Codes == nil && k.lattice.Bits > num.ShiftFor(float64(asked.round)):
 		cuts = roundNumbers(k.values, asked.round-2)
 	}
+
 	for i := 0; i < len(cuts) && k.lattice.Float == 32; i++ {
 		cuts[i] = float64(float32(cuts[i]))
 	}
+
 	l := recipe.ListOf(k.lattice.Float, ascending(cuts))
 	if cuts != nil && l.Valid() && l.Bits < k.lattice.Bits {
-		k.lattice, k.published, k.rounded = l, asked.public, !asked.public
+		k.lattice = l
+		k.published = asked.public
+		k.rounded = !asked.public
 	}
 	return &k
 }
@@ -213,12 +231,14 @@ func roundNumbers(values []float64, n int) (cuts []float64) {
 	for i, parts := 1, min(n/2, len(values)/rowsPerQuantile); i < parts; i++ {
 		marks = append(marks, values[i*len(values)/parts])
 	}
+
 	var ends inputs.Column
 	ends.Measure(values)
 	marks = slices.Compact(marks)
 	for i, steps := 0, n-len(marks); i <= steps; i++ {
 		marks = append(marks, ends.Low+(ends.High-ends.Low)*float64(i)/float64(steps))
 	}
+
 	marks = ascending(marks)
 	for i, high := range marks[1:] {
 		cut := 0.0
@@ -227,13 +247,15 @@ func roundNumbers(values []float64, n int) (cuts []float64) {
 		}
 		cuts = append(cuts, cut)
 	}
+
 	return cuts
 }
 
 // keyOf returns the key of a threshold. In a rounded column the threshold first moves to the
 // neighbouring cut that sends fewer of the known rows another way, or else to the nearer one.
 func (k *keyColumn) keyOf(threshold float64) uint64 {
-	t, cuts := k.compared(threshold), k.lattice.List
+	t := k.compared(threshold)
+	cuts := k.lattice.List
 	key := k.lattice.KeyOf(t)
 	if !k.rounded || key == 1 || k.lattice.Has(t) {
 		return key
@@ -241,6 +263,7 @@ func (k *keyColumn) keyOf(threshold float64) uint64 {
 	if key > uint64(len(cuts)) {
 		return key - 1
 	}
+
 	rows := func(above func(v float64) bool) int {
 		return sort.Search(len(k.values), func(i int) bool { return above(k.values[i]) })
 	}

@@ -38,15 +38,18 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft.Draft, error
 	table = append(table, make([]int64, num.Period(len(table))-len(table))...)
 	tensor := abi.Tensor{Name: tableTensor, Type: abi.Int64, Shape: []int{len(table)}}
 	d := s.NewDraft([]abi.Tensor{tensor}, f.Shape.Length())
-	m, r := d.Manifest, d.Recipe
+	m := d.Manifest
+	r := d.Recipe
 	m.Params, m.CheckedBy, m.Inputs[0].Length = abi.ParamsForest, abi.CheckRerun, f.Shape.Length()
 	m.Model.Sealed.AnswerBits = f.AnswerBits
 	r.Infer = []recipe.Line{&recipe.Input{Result: "x", Vector: inputs.VectorName}}
 	for k := range f.Shape.Scores {
-		name, result := draft.ScoreName(k, f.Shape.Scores-reasons), fmt.Sprint("r", k+1)
+		name := draft.ScoreName(k, f.Shape.Scores-reasons)
+		result := fmt.Sprint("r", k+1)
 		if group := k - (f.Shape.Scores - reasons); group >= 0 {
 			name = about.ReasonOutput(group)
 		}
+
 		m.Outputs = append(m.Outputs, abi.Output{Name: name, Length: 1, Bound: 1})
 		r.Infer = append(r.Infer, &recipe.Forest{
 			Result: result, Weights: recipe.Weights{Tensor: tableTensor}, Count: len(table), Score: k,
@@ -63,16 +66,19 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft.Draft, error
 // choosePlans completes the forest's settings, and returns previews of its Plans. If it has none,
 // the error is an [UnfitError].
 func (s *sealer) choosePlans(ctx context.Context, f *keyedForest) ([]*sealing.Plan, error) {
-	f.AnswerBits, f.SmallBlock = s.Options.AnswerBits, s.Options.SmallBlock || s.Options.Retry
+	f.AnswerBits = s.Options.AnswerBits
+	f.SmallBlock = s.Options.SmallBlock || s.Options.Retry
 	f.Record = func(variant sealing.Forest) (b sealing.Brain, err error) {
 		d, err := s.forestDraft(variant, f.reasons.Count())
-		if err = cmp.Or(ctx.Err(), err); err == nil {
+		err = cmp.Or(ctx.Err(), err)
+		if err == nil {
 			b.Manifest, b.Model = d.Manifest, fhe.ReadModel(d.Model)
 			b.Manifest.Model.Digest = b.Model.Digest()
 			b.Program, err = nativerun.Infer(follow.New(d.Recipe.Text), abi.Digest{}, b.Manifest, nil)
 		}
 		return b, err
 	}
+
 	return draft.Interruptible(ctx, func() (plans []*sealing.Plan, err error) {
 		f.Forest, plans, err = f.Choose(s.scoreError()/slices.Max(f.gains), s.Options.Progress)
 		switch {
@@ -102,6 +108,7 @@ func (s *sealer) scoreError() float64 {
 	if s.Judge.Labels == nil || !s.Judge.Ending.Shares() || s.Judge.Ending.Parameters() != nil {
 		return 0
 	}
+
 	// slope bounds the change of a probability if all scores move by 1.
 	slope := 2.0
 	if steps := s.Judge.Ending.Steps; len(steps) == 1 {
@@ -165,6 +172,7 @@ func (s *sealer) forestCosts(p *sealing.Plan) (*spec.Costs, error) {
 		UploadBytes: p.Cost.InputBytes, NodeBytes: p.Cost.KeyBytes + p.Cost.EncodedBytes + p.Cost.Peak,
 		HonestBits: forest.Frac - num.ShiftFor(float64(noise)/draft.NoiseDeviations),
 	}
+
 	if s.Options.Price == nil {
 		return costs, nil
 	}
@@ -175,7 +183,8 @@ func (s *sealer) forestCosts(p *sealing.Plan) (*spec.Costs, error) {
 func (s *sealer) describeForest(d *draft.Draft, f *keyedForest, c *inputs.Client) {
 	r := d.NewSealed(c, f.AnswerBits)
 	r.Numbers, r.Rounding = f.Shape.Scores, slices.Max(f.gains)*d.StatedError
-	r.Exact, r.Linear = !f.Shape.Approximate, f.Shape.Copies > 0
+	r.Exact = !f.Shape.Approximate
+	r.Linear = f.Shape.Copies > 0
 	r.CopyAnswers = report.Roughly(sealing.Leaves(f.Trees...))
 	r.Garbled = f.garbling(d.Faces[0], s.Options.Garbled)
 	r.Public = append(r.Public,
@@ -184,7 +193,8 @@ func (s *sealer) describeForest(d *draft.Draft, f *keyedForest, c *inputs.Client
 		"the depth and the most columns on a path as powers of two",
 		"roughly the size of the trees, the scores' range and the noise")
 
-	if d.Report.Sealed = r; r.Linear {
+	d.Report.Sealed = r
+	if r.Linear {
 		r.CopyAnswers = f.Shape.Copies + 1
 	}
 	if d.Report.Block != nil {
@@ -200,7 +210,9 @@ func (s *sealer) describeForest(d *draft.Draft, f *keyedForest, c *inputs.Client
 	if slices.ContainsFunc(f.columns, func(k *keyColumn) bool { return k.rounded }) {
 		r.Public = append(r.Public, "round cuts, which follow the quantiles of the import's rows")
 	}
-	if r.Moved, r.Reasons = f.moved, f.reasons; f.reasons != nil {
+	r.Moved = f.moved
+	r.Reasons = f.reasons
+	if f.reasons != nil {
 		d.About.Reasons = &f.reasons.Reasons
 		r.Public = append(r.Public, "the names of the reasons, and roughly their range and error")
 		d.Warnings = append(d.Warnings, f.reasons.Warnings()...)

@@ -32,13 +32,16 @@ func (p *pullback) of(s stepFunction) (out stepFunction) {
 		}
 		return out
 	}
+
 	if p.IsIdentity() {
 		return s
 	}
+
 	text := fmt.Sprint(s)
 	if out, ok := p.known[text]; ok {
 		return out
 	}
+
 	answer := func(v float64) bool { return s.at(p.At(inputs.Cell{Number: v})) }
 	out.first, out.missing = s.at(p.images[0]), answer(math.NaN())
 	for i, below := 1, out.first; i < len(p.samples); i++ {
@@ -47,6 +50,7 @@ func (p *pullback) of(s stepFunction) (out stepFunction) {
 			below = !below
 		}
 	}
+
 	p.known[text] = out
 	return out
 }
@@ -65,45 +69,56 @@ func newPullback(g *inputs.Function, k *keyColumn, cuts []float64) *pullback {
 	for _, category := range k.col.Values {
 		p.images = append(p.images, g.At(inputs.Cell{Text: category}))
 	}
+
 	if g.IsIdentity() || !k.col.Numeric() {
 		return p
 	}
+
 	const points, octaves = 512, 40
 	x := slices.Concat(k.values, k.col.Codes, []float64{0})
 	for i := range points + 1 {
 		x = append(x, k.col.Low+float64((k.col.High-k.col.Low)*float64(i)/points))
 	}
+
 	for i := range octaves {
 		far := math.Ldexp(max(1, -k.col.Low, k.col.High), i)
 		x = append(x, far, -far)
 	}
+
 	for _, v := range g.Constants() {
 		cuts = append(cuts, v, num.Shortest(float32(v)))
 	}
+
 	for _, v := range slices.Compact(slices.Sorted(slices.Values(cuts))) {
-		below, above := math.Floor(v), math.Ceil(v)
+		below := math.Floor(v)
+		above := math.Ceil(v)
 		for _, near := range []float64{v, below - 1, below, above, above + 1} {
 			if math.Abs(v) < math.MaxFloat32 {
 				x = append(x, near, -near)
 			}
 		}
 	}
+
 	x = slices.Compact(slices.Sorted(slices.Values(x)))
 	for i := range x[1:] {
 		x = append(x, (x[i]+x[i+1])/2)
 	}
+
 	p.samples = slices.Compact(slices.Sorted(slices.Values(x)))
 	for _, v := range p.samples {
 		p.images = append(p.images, g.At(inputs.Cell{Number: v}))
 	}
+
 	return p
 }
 
 // lastWith returns a number from low on that has the answer of low, and whose successor has that of
 // high. The two must not have opposite signs.
 func lastWith(low, high float64, answer func(float64) bool) float64 {
-	want, sign := answer(low), math.Copysign(1, low+high)
-	a, b := int64(math.Float64bits(math.Abs(low))), int64(math.Float64bits(math.Abs(high)))
+	want := answer(low)
+	sign := math.Copysign(1, low+high)
+	a := int64(math.Float64bits(math.Abs(low)))
+	b := int64(math.Float64bits(math.Abs(high)))
 	for a-b > 1 || b-a > 1 {
 		if middle := a + (b-a)/2; answer(sign*math.Float64frombits(uint64(middle))) == want {
 			a = middle
@@ -111,5 +126,6 @@ func lastWith(low, high float64, answer func(float64) bool) float64 {
 			b = middle
 		}
 	}
+
 	return sign * math.Float64frombits(uint64(a))
 }

@@ -105,15 +105,18 @@ func groupColumns(
 	if err != nil {
 		return err
 	}
+
 	f.Columns, f.GroupOf = num.Sequence(len(c.Columns)), slices.Repeat([]int{-1}, len(c.Columns))
 	for i, col := range c.Columns {
 		if _, tested := e.Reaches[ensemble.Feature{Column: i}]; !tested {
 			continue
 		}
+
 		read := []string{col.Name}
 		if col.Formula != nil {
 			read = c.ReadBy(col.Formula)
 		}
+
 		for _, name := range read {
 			if names[name] == "" {
 				names[name] = name
@@ -124,13 +127,17 @@ func groupColumns(
 				}
 			}
 		}
+
 		if !slices.Contains(r.Groups, names[read[0]]) {
 			r.Groups = append(r.Groups, names[read[0]])
 		}
+
 		f.Columns[i] = c.ColumnNamed(read[0])
 		f.GroupOf[f.Columns[i]] = slices.Index(r.Groups, names[read[0]])
 	}
-	if f.Groups = len(r.Groups); f.Groups+len(e.Offset) > forest.ScoresMax {
+
+	f.Groups = len(r.Groups)
+	if f.Groups+len(e.Offset) > forest.ScoresMax {
 		return spec.Problem{
 			What: fmt.Sprintf("there are %d reasons, counting each column without one (%s)",
 				f.Groups, show.List(r.Groups)),
@@ -144,14 +151,17 @@ func groupColumns(
 // they divide. A weight is the mean slope of the adverse number in that score over the rows, so a
 // single score gets a sign, and the folds of a mean get about equal shares.
 func (s *sealer) adverseScore(r *report.Reasons, scores num.Grid) ([]float64, error) {
-	j, adverse := s.Judge, s.Options.Adverse
-	target, sign := inputs.FindLabel(adverse, j.Labels), 1.0
+	j := s.Judge
+	adverse := s.Options.Adverse
+	target := inputs.FindLabel(adverse, j.Labels)
+	sign := 1.0
 	switch {
 	case len(j.Numbers) > 1:
 		return nil, spec.Problem{
 			What: "reasons explain a single number",
 			Try:  "train one model for each target",
 		}
+
 	case j.Labels == nil && (adverse == "" || adverse == "high" || adverse == "low"):
 		target, r.Target, r.Low = 0, j.Numbers[0], adverse == "low"
 		sign = float64(1 - 2*num.Bit(r.Low))
@@ -164,31 +174,40 @@ func (s *sealer) adverseScore(r *report.Reasons, scores num.Grid) ([]float64, er
 			What: "reasons need the label of a refusal",
 			Try:  "set --adverse to one of " + show.List(j.Labels),
 		}
+
 	default:
 		r.Target = j.Labels[target]
 	}
+
 	curved := func(line recipe.Line) bool {
 		step, ok := line.(*recipe.Apply)
 		return !ok || step.Function != recipe.ApplyClip
 	}
-	if r.Scale = "score"; len(j.Ending.Steps) == 1 && j.Ending.EndsIn(recipe.Sigmoid) {
+
+	r.Scale = "score"
+	if len(j.Ending.Steps) == 1 && j.Ending.EndsIn(recipe.Sigmoid) {
 		r.Scale = "log-odds"
 	} else if j.Labels == nil && !slices.ContainsFunc(j.Ending.Steps, curved) {
 		r.Scale = "number"
 	}
-	weights, total := make([]float64, scores.Cols), 0.0
+
+	weights := make([]float64, scores.Cols)
+	total := 0.0
 	for k := range weights {
 		weights[k] = j.Ending.Slope(scores, k, target)
 		total += math.Abs(weights[k])
 	}
+
 	if total == 0 || !num.Finite(total) {
 		return nil, spec.Problem{
 			What: "the answer hardly changes in these rows",
 			Try:  "provide more varied rows",
 		}
 	}
+
 	for k, w := range weights { // Rounding removes the machine's own exponential function.
 		weights[k] = math.Round(1024*sign*w/total) / 1024
 	}
+
 	return weights, nil
 }

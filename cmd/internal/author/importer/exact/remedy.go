@@ -36,7 +36,8 @@ func findRemedy(f, rounded sealing.Forest) (*report.Remedy, error) {
 	// The keys may be too long for any number of trees.
 	remedy := new(report.Remedy)
 	if f.LongCiphertexts(f.Height()) == math.MaxInt {
-		f, remedy.RoundCuts = rounded, advisedCuts
+		f = rounded
+		remedy.RoundCuts = advisedCuts
 	}
 
 	trees, err := f.FittingLong()

@@ -97,11 +97,13 @@ func (s *sealer) sealExactly(
 			Try:  "merge rare classes, or train several models",
 		}}
 	}
+
 	s.Options.Progress("choosing the keys of the columns")
 	base := new(keyedForest)
 	if err := base.chooseKeys(ctx, e, t, s.Known); err != nil {
 		return nil, err
 	}
+
 	if len(base.columns) > forest.ColumnsMax {
 		return nil, UnfitError{spec.Problem{
 			What: fmt.Sprintf("the trees test %d columns, more than %d",
@@ -109,11 +111,13 @@ func (s *sealer) sealExactly(
 			Try: "train on fewer columns",
 		}}
 	}
+
 	if s.Options.Reasons != nil {
 		if err := s.findReasons(ctx, e, t); err != nil {
 			return nil, err
 		}
 	}
+
 	useBins(base.columns, s.Options.BinWidths)
 	f := base.keyed(e, listing{s.Options.PublicCuts, s.Options.RoundCuts}, s.Judge.Labels == nil)
 	f.Shape.Approximate = f.moved > 0 || len(e.Doubtful) > 0 ||
@@ -124,12 +128,14 @@ func (s *sealer) sealExactly(
 			return nil, err
 		}
 	}
+
 	d, err := s.draftForest(ctx, f, t)
 	if err == nil && !s.Options.Retry {
 		err = s.advise(ctx, d, e, base, f)
 	}
 	if err == nil {
-		e.Offset, e.Gains = f.offsets, f.gains
+		e.Offset = f.offsets
+		e.Gains = f.gains
 	}
 	return d, err
 }

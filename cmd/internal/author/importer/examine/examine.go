@@ -34,7 +34,10 @@ type examination struct {
 // Run completes the draft's report from the answers of its recipe. It refuses a Brain that
 // misses the limits.
 func Run(ctx context.Context, d *draft.Draft) error {
-	j, r, t, o := d.Job.Judge, d.Report, d.Job.Table, d.Job.Options
+	j := d.Job.Judge
+	r := d.Report
+	t := d.Job.Table
+	o := d.Job.Options
 	reportInputs(d)
 
 	w, err := draft.NewTwin(d)
@@ -46,11 +49,13 @@ func Run(ctx context.Context, d *draft.Draft) error {
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", spec.ErrModel, err)
 	}
 	e := &examination{Judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.Answered()))}
-	e.round, e.simulated = d.Rounder(), d.Noise > 0
+	e.round = d.Rounder()
+	e.simulated = d.Noise > 0
 	heldOut := inputs.HoldOut(len(t.Rows)).HeldOut
 	var all, held []judge.Reply
 	var scores []map[string][]float64
-	settled, proven := 0, j.Labels != nil && !w.Manifest.NeedsRerun()
+	settled := 0
+	proven := j.Labels != nil && !w.Manifest.NeedsRerun()
 	for i, place := range t.Places {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -58,6 +63,7 @@ func Run(ctx context.Context, d *draft.Draft) error {
 		if i%progressRows == 0 || w.Manifest.Bootstraps() {
 			o.Progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.Places)))
 		}
+
 		answer, results := e.ask(list.Rows[place], i)
 		all, scores = append(all, answer), append(scores, results)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
@@ -107,21 +113,27 @@ func (e *examination) ask(row rows.Row, at int) (judge.Reply, map[string][]float
 	if row.Err != nil {
 		return judge.Reply{Refused: row.Err}, nil
 	}
+
 	results, err := e.twin.Results(row.Request)
 	if err != nil {
 		return judge.Reply{Refused: err}, nil
 	}
+
 	plain := e.decode(results)
 	if plain.Refused != nil {
 		return plain, nil
 	}
-	worst, want := plain, e.Shown(e.Original.Row(at))
+
+	worst := plain
+	want := e.Shown(e.Original.Row(at))
 	if e.round != nil {
 		results = e.round(results)
-		if worst = e.decode(results); worst.Refused != nil {
+		worst = e.decode(results)
+		if worst.Refused != nil {
 			return worst, nil
 		}
 	}
+
 	worst.Numbers = slices.Clone(worst.Numbers)
 	for _, variant := range e.twin.Disturbed(results, e.costs.HonestBits, plain.Label) {
 		noisy := e.decode(variant)
@@ -131,6 +143,7 @@ func (e *examination) ask(row rows.Row, at int) (judge.Reply, map[string][]float
 		if e.Label != nil && noisy.Label != e.Label[at] {
 			worst.Label = noisy.Label
 		}
+
 		for c, v := range noisy.Numbers {
 			e.noise[c] = max(e.noise[c], num.Distance(v, plain.Numbers[c]))
 			if !e.simulated && num.Distance(v, want[c]) > num.Distance(worst.Numbers[c], want[c]) {
@@ -138,6 +151,7 @@ func (e *examination) ask(row rows.Row, at int) (judge.Reply, map[string][]float
 			}
 		}
 	}
+
 	return worst, results
 }
 
@@ -147,6 +161,7 @@ func (e *examination) decode(results map[string][]float64) judge.Reply {
 	if err != nil {
 		return judge.Reply{Refused: err}
 	}
+
 	r := judge.Reply{Label: max(0, slices.Index(e.Labels, answer.Label))}
 	for _, name := range e.Answered() {
 		v, ok := answer.Get(name)
@@ -155,6 +170,7 @@ func (e *examination) decode(results map[string][]float64) judge.Reply {
 		}
 		r.Numbers = append(r.Numbers, v)
 	}
+
 	return r
 }
 

@@ -18,9 +18,11 @@ func (e *examination) bounds(r *report.Report) report.Bounds {
 		Confidence: boundsConfidence, Refused: num.UpperShare(r.Refused, r.HeldOut, boundsConfidence),
 		Beyond: num.UpperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
 	}
+
 	if e.Labels != nil {
 		b.Differ = num.UpperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
 	}
+
 	largest := e.Original.Largest()
 	for c, n := range r.Same.Numbers {
 		size := largest[c]
@@ -30,6 +32,7 @@ func (e *examination) bounds(r *report.Report) report.Bounds {
 		b.Errors[n.Name] = num.RoundUp(n.Largest + draft.NoiseDeviations*e.noise[c] +
 			judge.Float32Error*size)
 	}
+
 	return b
 }
 

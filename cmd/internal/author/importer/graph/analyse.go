@@ -66,6 +66,7 @@ func Analyse(m *onnx.Model, scores string, shape func(string) []int) *Analysis {
 	for _, in := range m.Inputs {
 		a.facts[in.Name] = fact{affine, in.Name}
 	}
+
 	for _, n := range Needed(m, scores) {
 		f := a.node(n)
 		for _, out := range n.Outputs {
@@ -75,6 +76,7 @@ func Analyse(m *onnx.Model, scores string, shape func(string) []int) *Analysis {
 			}
 		}
 	}
+
 	a.atom(scores)
 	a.Steps = append(a.Steps, Step{Kind: StepScores, Out: scores, Args: []string{scores}})
 	return a
@@ -109,12 +111,14 @@ func (a *Analysis) node(n *onnx.Node) fact {
 			varying = append(varying, in)
 		}
 	}
+
 	if len(varying) == 0 {
 		return fact{kind: fixed}
 	}
 	if slices.ContainsFunc(varying, a.IsLost) {
 		return fact{kind: lost}
 	}
+
 	base := a.facts[varying[0]].base
 	same := !slices.ContainsFunc(varying, func(in string) bool { return a.facts[in].base != base })
 	curved := slices.ContainsFunc(varying, func(in string) bool { return a.facts[in].kind == curve })
@@ -134,9 +138,11 @@ func (a *Analysis) node(n *onnx.Node) fact {
 			a.atom(in)
 		}
 		return fact{kind: affine}
+
 	case n.Op == "Mul" && len(varying) == 2:
 		return a.product(n, varying)
 	}
+
 	a.refused = append(a.refused, uncomputable(n))
 	return fact{kind: lost}
 }
@@ -152,12 +158,14 @@ func (a *Analysis) elementwise(n *onnx.Node, varying []string) bool {
 		n.Op) && n.Kind() != onnx.Curve {
 		return false
 	}
+
 	out := a.shape(n.Outputs[0])
 	for _, in := range varying {
 		if !slices.Equal(a.shape(in), out) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -169,9 +177,11 @@ func (a *Analysis) product(n *onnx.Node, varying []string) fact {
 		}})
 		return fact{kind: lost}
 	}
+
 	for _, in := range varying {
 		a.atom(in)
 	}
+
 	out := n.Outputs[0]
 	a.Steps = append(a.Steps, Step{Kind: StepProduct, Out: out, Args: varying})
 	return fact{affine, out}
@@ -182,11 +192,13 @@ func (a *Analysis) Becomes(n *onnx.Node) string {
 	if Prepares(n) {
 		return spec.BecomesClient
 	}
+
 	produces := func(kind StepKind) bool {
 		return slices.ContainsFunc(a.Steps, func(s Step) bool {
 			return s.Kind == kind && s.Out == n.Outputs[0]
 		})
 	}
+
 	switch f := a.facts[n.Outputs[0]]; {
 	case n.Forest != nil:
 		return spec.BecomesTrees
@@ -201,5 +213,6 @@ func (a *Analysis) Becomes(n *onnx.Node) string {
 	case produces(StepProduct):
 		return spec.BecomesProduct
 	}
+
 	return spec.BecomesMatrix
 }

@@ -27,17 +27,21 @@ func AnswerOf(m *onnx.Model) Answer {
 		case whole && a.Label == "" && num.Width(o.Shape) == 1:
 			a.Label = o.Name
 		case !whole && a.Numbers == "":
-			a.Numbers, a.Names = o.Name, o.Labels
+			a.Numbers = o.Name
+			a.Names = o.Labels
 		}
 	}
+
 	if a.Names != nil {
 		return a
 	}
+
 	made := Producers(m)
 	n := made[a.Label]
 	for n != nil && slices.Contains([]string{"Identity", "Cast", "Reshape", "Squeeze"}, n.Op) {
 		n = made[n.Inputs[0]]
 	}
+
 	switch {
 	case n == nil:
 	case n.Op == "ArgMax" || n.Op == "ArgMin":
@@ -47,6 +51,7 @@ func AnswerOf(m *onnx.Model) Answer {
 			a.Names = TextsOf(classes)
 		}
 	}
+
 	return a
 }
 

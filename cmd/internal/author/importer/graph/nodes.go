@@ -13,6 +13,7 @@ func Needed(m *onnx.Model, tensors ...string) []*onnx.Node {
 	for _, t := range tensors {
 		want[t] = true
 	}
+
 	var out []*onnx.Node
 	for _, n := range slices.Backward(m.Nodes) {
 		if !slices.ContainsFunc(n.Outputs, func(t string) bool { return want[t] }) {
@@ -23,6 +24,7 @@ func Needed(m *onnx.Model, tensors ...string) []*onnx.Node {
 			want[in] = true
 		}
 	}
+
 	slices.Reverse(out)
 	return out
 }

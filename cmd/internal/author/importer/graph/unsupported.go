@@ -15,6 +15,7 @@ func reasons() map[string]spec.Problem {
 		What: "a recurrent layer needs about 9 levels per time step, and only 17 are available",
 		Try:  "use a 1-D convolution over the time steps",
 	}
+
 	normalises := spec.Problem{
 		What: "it divides by encrypted values", Try: "use a BatchNormalization instead",
 	}
@@ -23,18 +24,22 @@ func reasons() map[string]spec.Problem {
 		Try: "replace it with average pooling and train for a few more epochs, or pass --pool average, " +
 			"which makes another model and may need looser limits",
 	}
+
 	maximum := spec.Problem{
 		What: pools.What,
 		Try:  "use a mean instead, or Relu or Clip for a constant bound",
 	}
+
 	compares := spec.Problem{
 		What: "it compares encrypted values",
 		Try:  "use a smooth activation instead, or apply the step to the table and train without it",
 	}
+
 	inner := spec.Problem{
 		What: "it selects among encrypted values, as nearest neighbours, AdaBoost and hard voting do",
 		Try:  network,
 	}
+
 	return map[string]spec.Problem{
 		"Less": compares, "LessOrEqual": compares, "Greater": compares, "GreaterOrEqual": compares,
 		"Equal": compares, "Where": compares, "Binarizer": compares,
@@ -123,6 +128,7 @@ func UnknownOperators(m *onnx.Model, err error) error {
 	if len(m.Unknown) == 0 {
 		return err
 	}
+
 	var nodes []unsupported
 	for _, n := range m.Unknown {
 		nodes = append(nodes, unsupported{n, spec.Problem{
@@ -130,6 +136,7 @@ func UnknownOperators(m *onnx.Model, err error) error {
 			Try:  "export the model with standard operators, or without this step",
 		}})
 	}
+
 	return grouped(nodes)
 }
 

@@ -25,6 +25,7 @@ func (c *Client) Summary(name string) string {
 			names = append(names, abi.Printable(col.Name, bytesMax))
 		}
 	}
+
 	text := "Gives the answers of the trained model " + name
 	if len(names) > 0 {
 		text += ", from " + strings.Join(names, ", ")
@@ -53,6 +54,7 @@ func (c *Client) About(name, notFor string) *about.Section {
 			sizes[col.Name] = len(in.Categories)
 		}
 	}
+
 	slices.SortStableFunc(described, func(a, b string) int { return cmp.Compare(sizes[a], sizes[b]) })
 	section := &about.Section{About: about.Version, Languages: map[string]about.Text{"en": text}}
 	for _, name := range slices.Backward(described) {
@@ -61,6 +63,7 @@ func (c *Client) About(name, notFor string) *about.Section {
 		}
 		delete(text.Inputs, name)
 	}
+
 	return section
 }
 
@@ -87,9 +90,11 @@ func (c *Client) describe(col *Column) (in about.Input) {
 	if col.Limits != nil && c.StatesRanges() {
 		in.Range = *col.Limits
 	}
+
 	for _, code := range col.Codes {
 		in.Categories = append(in.Categories, show.Number(code))
 	}
+
 	if col.Values != nil && col.long() && !col.unlisted && len(col.choices()) > 0 {
 		in.Categories = col.choices()
 		in.Help = abi.Printable("The model was trained on "+show.List(in.Categories)+".",
@@ -117,6 +122,7 @@ func (t *Table) AddReferences(section *about.Section) {
 			text.Inputs[col.Name] = in
 		}
 	}
+
 	section.Languages["en"] = text
 	if file, err := show.JSON(section); err != nil || len(file) > about.BytesMax {
 		section.Languages["en"] = before
@@ -129,9 +135,12 @@ const fewIntegers = 8
 // typical returns the commonest category of a column, or else its mean, which is rounded if all
 // values are integers. It returns "" for a column without values.
 func (t *Table) typical(at int) string {
-	col, counts := &t.Client.Columns[at], map[string]int{}
+	col := &t.Client.Columns[at]
+	counts := map[string]int{}
 	sentinel, hasSentinel := col.Sentinel()
-	sum, n, whole := 0.0, 0.0, true
+	sum := 0.0
+	n := 0.0
+	whole := true
 	for _, row := range t.Rows {
 		switch v := row[at].Number; {
 		case !col.Numeric():
@@ -142,19 +151,24 @@ func (t *Table) typical(at int) string {
 			sum, n, whole = sum+v, n+1, whole && v == math.Trunc(v)
 		}
 	}
+
 	if n == 0 || col.Codes != nil || whole && len(counts) <= fewIntegers {
-		candidates, commonest := slices.Sorted(maps.Keys(counts)), ""
+		candidates := slices.Sorted(maps.Keys(counts))
+		commonest := ""
 		if !col.Numeric() {
 			candidates = col.choices()
 		}
+
 		delete(counts, "")
 		for _, value := range candidates {
 			if counts[value] > counts[commonest] {
 				commonest = value
 			}
 		}
+
 		return commonest
 	}
+
 	mean, _ := strconv.ParseFloat(strconv.FormatFloat(sum/n, 'g', 6, 64), 64)
 	if whole {
 		mean = math.Floor(sum/n + 0.5)

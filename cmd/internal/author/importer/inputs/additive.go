@@ -78,7 +78,8 @@ func (a *AdditiveTable) read(raw []byte, o spec.Options) error {
 	if err != nil {
 		return err
 	}
-	t.encoding, t.decimal = file.Encoding, o.Decimal
+	t.encoding = file.Encoding
+	t.decimal = o.Decimal
 	if o.WithBins {
 		header.OtherSheets = sheetsOfRows(raw, file, header.OtherSheets, o.Columns)
 	}
@@ -151,7 +152,8 @@ func columnFor(f *additive.Field) Column {
 	col.Values = []string{}
 	if f.Accepts(additive.Other) {
 		col.Values = append(col.Values, UnlistedName(f.Categories))
-		col.open, col.invented = true, true
+		col.open = true
+		col.invented = true
 	}
 	if f.Optional {
 		col.Values = append(col.Values, "")

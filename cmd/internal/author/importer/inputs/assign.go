@@ -33,12 +33,14 @@ func (h *headers) take(name, what string) (string, error) {
 			Try: "spell the name as the table does, or rename one of the columns",
 		}
 	}
+
 	if i < 0 {
 		return "", spec.Problem{
 			What: fmt.Sprintf("the table has no column %q, which %s", name, what),
 			Try:  "the columns are " + show.List(h.names),
 		}
 	}
+
 	name = h.left[i]
 	h.left = slices.Delete(h.left, i, i+1)
 	return name, nil
@@ -46,7 +48,8 @@ func (h *headers) take(name, what string) (string, error) {
 
 func (h *headers) takeAll(names []string, what string) (taken []string, err error) {
 	for _, name := range names {
-		if name, err = h.take(name, what); err != nil {
+		name, err = h.take(name, what)
+		if err != nil {
 			return nil, err
 		}
 		taken = append(taken, name)
@@ -71,7 +74,9 @@ func CheckShapes(m *onnx.Model) error {
 			}
 			count = min(count*size, columnsMax+1)
 		}
-		if total += count; total > columnsMax {
+
+		total += count
+		if total > columnsMax {
 			return spec.Problem{
 				What: fmt.Sprintf("the model takes more than %d values for a row", columnsMax),
 				Try:  "use fewer features or smaller images",
@@ -90,13 +95,16 @@ func (t *Table) reserve(header *ingest.Table, o spec.Options) (*headers, error) 
 	}
 	h.left = slices.Clone(h.names)
 	var err error
-	if t.Labels, err = h.takeAll(o.Label, "--label names"); err != nil {
+	t.Labels, err = h.takeAll(o.Label, "--label names")
+	if err != nil {
 		return nil, err
 	}
-	if t.Originals, err = h.takeAll(o.Original, "--original names"); err != nil {
+	t.Originals, err = h.takeAll(o.Original, "--original names")
+	if err != nil {
 		return nil, err
 	}
-	if t.Ignored, err = h.takeAll(o.Ignore, "--ignore names"); err != nil {
+	t.Ignored, err = h.takeAll(o.Ignore, "--ignore names")
+	if err != nil {
 		return nil, err
 	}
 	checked, err := h.takeAll(o.CheckedColumns(), "--scores names")
@@ -106,7 +114,8 @@ func (t *Table) reserve(header *ingest.Table, o spec.Options) (*headers, error) 
 	t.Ignored = append(t.Ignored, checked...)
 
 	if len(h.left) > 0 && isIndex(h.left[0]) && !ingest.HasColumn(h.left[0], o.Columns) {
-		t.Ignored, h.left = append(t.Ignored, h.left[0]), h.left[1:]
+		t.Ignored = append(t.Ignored, h.left[0])
+		h.left = h.left[1:]
 	}
 	return h, nil
 }
@@ -122,7 +131,8 @@ func assign(header *ingest.Table, m *onnx.Model, o spec.Options) (*Table, error)
 	places := t.Client.places()
 	chosen := o.Columns
 	if len(chosen) == 0 && len(places) == len(m.Inputs) {
-		if chosen, err = h.inputNames(m); err != nil {
+		chosen, err = h.inputNames(m)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -142,12 +152,14 @@ func assign(header *ingest.Table, m *onnx.Model, o spec.Options) (*Table, error)
 	}
 	t.Client.Columns = places
 	if found := h.labelled(header, labelsIn(m)); len(t.Labels) == 0 && len(found) == 1 {
-		if t.Labels, err = h.takeAll(found, "holds the targets"); err != nil {
+		t.Labels, err = h.takeAll(found, "holds the targets")
+		if err != nil {
 			return nil, err
 		}
 	}
 	if len(t.Labels) == 0 && len(h.left) == 1 {
-		t.Labels, h.left = h.left, nil
+		t.Labels = h.left
+		h.left = nil
 	}
 	t.Ignored = append(t.Ignored, h.left...)
 	return t, nil
@@ -160,12 +172,14 @@ func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
 	for _, o := range m.Outputs {
 		outputs = append(outputs, o.Name)
 	}
+
 	used := make(map[string]bool)
 	for _, n := range graph.Needed(m, outputs...) {
 		for _, in := range n.Inputs {
 			used[in] = true
 		}
 	}
+
 	for _, in := range m.Inputs {
 		switch found := columnsFor(in.Name, m, h.left); {
 		case len(found) == 1:
@@ -176,6 +190,7 @@ func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
 					found[0], found[1], in.Name),
 				Try: "list the feature columns in the model's order with --columns",
 			}
+
 		case len(m.Inputs) == 1:
 			return nil, nil
 		case !used[in.Name]:
@@ -184,25 +199,30 @@ func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
 			names = append(names, in.Name)
 		}
 	}
+
 	return names, nil
 }
 
 // name gives the model's columns the names that they have in the table.
 func (h *headers) name(columns []Column, chosen []string) error {
 	for i, name := range chosen {
-		if columns[i].Name = name; slices.Contains(h.spared, name) {
+		columns[i].Name = name
+		if slices.Contains(h.spared, name) {
 			continue
 		}
+
 		name, err := h.take(name, "the model expects")
 		if err != nil {
 			return err
 		}
+
 		if !abi.ValidLabel(name) {
 			return spec.Problem{
 				What: fmt.Sprintf("the name of column %q cannot be displayed safely", name),
 				Try:  "give it a name of at most 256 bytes without invisible characters",
 			}
 		}
+
 		if name == numbersField && columns[i].Values != nil && len(columns) > 1 {
 			return spec.Problem{
 				What: fmt.Sprintf("a column of texts is called %q, as is the field for a request's numbers",
@@ -210,12 +230,14 @@ func (h *headers) name(columns []Column, chosen []string) error {
 				Try: "rename it in the table, and list the feature columns in the model's order with --columns",
 			}
 		}
+
 		if slices.Contains(h.left, name) {
 			return spec.Problem{
 				What: fmt.Sprintf("the table has two columns called %q", name),
 				Try:  "rename one of them",
 			}
 		}
+
 		columns[i].Name = name
 	}
 	return nil
@@ -257,9 +279,11 @@ func (t *Table) checkNumbers(header *ingest.Table) error {
 			texts = append(texts, fmt.Sprintf("%q has %.40q", col.Name, example))
 		}
 	}
+
 	if texts == nil {
 		return nil
 	}
+
 	return spec.Problem{
 		What: fmt.Sprintf("the model expects numbers, but %s", show.List(texts)),
 		Try: "write numbers without units; name the feature columns with --columns and the target column " +
@@ -297,9 +321,11 @@ func (h *headers) guessLabels(
 			}
 		}
 	}
+
 	if more < 1 || more > 1 && more != answers {
 		return nil, left
 	}
+
 	isText := func(name string) bool {
 		return textIn(header.Rows, slices.Index(h.names, name)) != ""
 	}
@@ -309,6 +335,7 @@ func (h *headers) guessLabels(
 			return []string{left[i]}, slices.Delete(slices.Clone(left), i, i+1)
 		}
 	}
+
 	if more > 1 && slices.ContainsFunc(left[inputs:], isText) {
 		return nil, left
 	}
@@ -328,12 +355,14 @@ func textIn(rows [][]ingest.Cell, column int) string {
 		if column >= len(row) || ingest.Missing(row[column].Text) {
 			continue
 		}
+
 		seen++
 		_, err := ParseNumber(row[column].Text)
 		if _, truth := ingest.Truth(row[column].Text); err != nil && !truth {
 			texts = append(texts, row[column].Text)
 		}
 	}
+
 	if 2*len(texts) <= seen {
 		return ""
 	}
@@ -344,12 +373,14 @@ func countProblem(takes, have int, left, labels []string) spec.Problem {
 	if have == 0 {
 		have = len(left)
 	}
+
 	p := spec.Problem{
 		What: fmt.Sprintf("the model expects %d columns, but the table has %d: %s",
 			takes, have, show.List(left)),
 		Try: "exclude extra columns with --ignore, or list the feature columns in the model's order " +
 			"with --columns",
 	}
+
 	if len(labels) > 0 {
 		p.What += ", besides " + show.List(labels)
 	}

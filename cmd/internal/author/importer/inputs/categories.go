@@ -19,10 +19,12 @@ func (c *Client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 	if !slices.ContainsFunc(c.Columns, func(col Column) bool { return col.Values != nil }) {
 		return nil
 	}
+
 	encoders, err := c.encoders(m)
 	if err != nil {
 		return err
 	}
+
 	for i := range c.Columns {
 		if col := &c.Columns[i]; encoders[i] != nil {
 			col.learn(m, encoders[i], cellsOf(rows, col.Name))
@@ -32,6 +34,7 @@ func (c *Client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -42,10 +45,12 @@ func (c *Client) encoders(m *onnx.Model) (map[int][]*onnx.Node, error) {
 		if len(graph.Categories(n)) == 0 {
 			continue
 		}
+
 		columns, err := c.textColumns(m, n.Inputs[0])
 		if err != nil {
 			return nil, err
 		}
+
 		for _, at := range columns {
 			if at >= 0 && c.Columns[at].Values != nil {
 				out[at] = append(out[at], n)
@@ -62,10 +67,12 @@ func (c *Client) textColumns(m *onnx.Model, tensor string) ([]int, error) {
 	for i := range row {
 		row[i] = Cell{Number: float64(i), Text: strconv.Itoa(i)}
 	}
+
 	values, err := m.Run(c.Given([][]Cell{row}), tensor)
 	if err != nil {
 		return nil, fmt.Errorf("evaluate %s: %w", tensor, err)
 	}
+
 	var columns []int
 	for _, text := range values[tensor].Texts {
 		at, err := strconv.Atoi(text)
@@ -74,6 +81,7 @@ func (c *Client) textColumns(m *onnx.Model, tensor string) ([]int, error) {
 		}
 		columns = append(columns, at)
 	}
+
 	return columns, nil
 }
 
@@ -84,7 +92,8 @@ func (c *Column) learn(m *onnx.Model, nodes []*onnx.Node, cells []string) {
 	for _, n := range nodes {
 		for _, key := range graph.Categories(n) {
 			if !known[key] {
-				c.Values, known[key] = append(c.Values, key), true
+				c.Values = append(c.Values, key)
+				known[key] = true
 			}
 		}
 		if keys := graph.Categories(n); len(keys) == 1 && feeds(m, n, "Cast", "Where") {
@@ -93,27 +102,34 @@ func (c *Column) learn(m *onnx.Model, nodes []*onnx.Node, cells []string) {
 			encoders = append(encoders, n)
 		}
 	}
+
 	// scikit-learn sorts a missing value last, and exporters write it as Python prints it.
 	last := c.Values[len(c.Values)-1]
 	switch {
 	case known[""]:
-		c.Empty, c.Absent = true, ""
+		c.Empty = true
+		c.Absent = ""
 	case !c.Empty && (last == "nan" || last == "None" && !slices.Contains(cells, last)):
-		c.Empty, c.Absent = true, last
+		c.Empty = true
+		c.Absent = last
 	}
+
 	switch {
 	case !slices.ContainsFunc(encoders, rejects):
 		unseen := "?"
 		for known[unseen] || c.vocabulary[unseen] {
 			unseen += "?"
 		}
-		c.Values, c.open, c.invented = slices.Insert(c.Values, 0, unseen), true, true
+		c.Values = slices.Insert(c.Values, 0, unseen)
+		c.open = true
+		c.invented = true
 	case len(encoders) == 1 && feeds(m, encoders[0], "Split", "ReduceSum"):
 		// The infrequent categories come last and are added up. An unseen one is among them.
 		keys := graph.Categories(encoders[0])
 		at := slices.Index(c.Values, keys[len(keys)-1])
 		c.Values[0], c.Values[at], c.open = c.Values[at], c.Values[0], true
 	}
+
 	if c.open && !c.Empty {
 		c.Empty, c.Absent = true, c.Values[0]
 	}
@@ -150,6 +166,7 @@ func (c *Client) checkCategories() error {
 			})
 		}
 	}
+
 	if problems != nil {
 		return problems
 	}
@@ -179,10 +196,12 @@ func (c *Column) categoryField() abi.Field {
 	if !c.long() {
 		return abi.Field{Name: c.Name, Type: abi.FieldEnum, Values: c.choices(), Optional: c.Empty}
 	}
+
 	longest := abi.LabelBytesMax
 	for _, v := range c.Values {
 		longest = max(longest, len(v))
 	}
+
 	return abi.Field{
 		Name: c.Name, Type: abi.FieldText, MaxBytes: min(longest, abi.RequestBytesMax), Optional: c.Empty,
 	}

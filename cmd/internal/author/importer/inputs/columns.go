@@ -169,6 +169,7 @@ func (c *Client) LayOut() {
 			for _, v := range col.Values[1:] {
 				c.Slots = append(c.Slots, Slot{Kind: SlotValue, Column: i, Value: v})
 			}
+
 		default:
 			c.Slots = append(c.Slots, c.NumberSlot(i))
 			if col.Empty && col.Absent == "" {
@@ -201,6 +202,7 @@ func (c *Client) vector(row []Cell) []float64 {
 			row[w.Column].Counts = w.plain(row[w.Column].Counts)
 		}
 	}
+
 	for i, s := range c.Slots {
 		v := row[s.Column]
 		switch s.Kind {
@@ -208,6 +210,7 @@ func (c *Client) vector(row []Cell) []float64 {
 			if !math.IsNaN(v.Number) {
 				out[i] = math.Ldexp(v.Number-s.Middle, -s.Shift)
 			}
+
 		case SlotEmpty:
 			out[i] = float64(num.Bit(math.IsNaN(v.Number)))
 		case SlotValue:
@@ -220,6 +223,7 @@ func (c *Client) vector(row []Cell) []float64 {
 			out[i] = float64(num.Bit(c.Columns[s.Column].compared(v.Number) > s.Edge))
 		}
 	}
+
 	return out
 }
 
@@ -243,6 +247,7 @@ func (c *Client) Cells(vector []float64) []Cell {
 			row[i].Counts = make([]float64, len(c.WordsOf(i).Terms))
 		}
 	}
+
 	for i, s := range c.Slots {
 		switch to := &row[s.Column]; {
 		case s.Kind == SlotNumber:
@@ -255,6 +260,7 @@ func (c *Client) Cells(vector []float64) []Cell {
 			to.Counts[s.Of] = math.Ldexp(vector[i], s.Shift)
 		}
 	}
+
 	return row
 }
 
@@ -272,15 +278,19 @@ func (c *Client) givenTo(inputs []onnx.Value, rows [][]Cell) map[string]*onnx.Te
 		} else {
 			t.Values = make([]float64, n)
 		}
-		if out[in.Name] = t; c.front.feeds[in.Name] != nil {
+
+		out[in.Name] = t
+		if c.front.feeds[in.Name] != nil {
 			c.front.feeds[in.Name].read(rows, t.Values)
 		}
 	}
+
 	for at, col := range c.Columns {
 		t := out[col.input]
 		if t == nil {
 			continue
 		}
+
 		step := num.Width(t.Shape[1:])
 		for i, row := range rows {
 			switch {
@@ -294,6 +304,7 @@ func (c *Client) givenTo(inputs []onnx.Value, rows [][]Cell) map[string]*onnx.Te
 			}
 		}
 	}
+
 	return out
 }
 
@@ -312,9 +323,11 @@ func (c *Client) Request() []abi.Field {
 			numbers = append(numbers, col.Name)
 		}
 	}
+
 	if numbers == nil {
 		return fields
 	}
+
 	return append([]abi.Field{{
 		Name: numbersField, Type: abi.FieldNumbers, Keys: map[string][]string{"": numbers},
 	}}, fields...)

@@ -20,6 +20,7 @@ func (c *Client) CountWords(m *onnx.Model, rows [][]Cell) (*onnx.Model, error) {
 	if len(c.Words) == 0 {
 		return m, nil
 	}
+
 	var made []onnx.Value
 	var names []string
 	for _, w := range c.Words {
@@ -27,17 +28,21 @@ func (c *Client) CountWords(m *onnx.Model, rows [][]Cell) (*onnx.Model, error) {
 		for i, row := range rows {
 			texts[i] = row[w.Column].Text
 		}
+
 		w.findStopWords(texts)
 		if err := w.settle(m); err != nil {
 			return nil, err
 		}
+
 		made = append(made, onnx.Value{Name: w.made, Shape: []int{len(w.Terms)}})
 		names = append(names, w.made)
 	}
+
 	values, err := m.Run(c.Given(rows), names...)
 	if err != nil {
 		return nil, fmt.Errorf("count words: %w", err)
 	}
+
 	for _, w := range c.Words {
 		counts := graph.GridOf(values[w.made])
 		if counts.Cols != len(w.Terms) {
@@ -46,11 +51,15 @@ func (c *Client) CountWords(m *onnx.Model, rows [][]Cell) (*onnx.Model, error) {
 					"terms", w.node.Name,
 					counts.Cols, len(w.Terms))}
 		}
+
 		for i, row := range rows {
 			row[w.Column].Counts = counts.Row(i)
 		}
-		c.Columns[w.Column].input, c.Columns[w.Column].at = w.made, 0
+
+		c.Columns[w.Column].input = w.made
+		c.Columns[w.Column].at = 0
 	}
+
 	m = m.From(made...)
 	c.Inputs = m.Inputs
 	return m, nil
@@ -70,6 +79,7 @@ func (w *Words) settle(m *onnx.Model) error {
 			w.Norm, w.made = norm, n.Outputs[0]
 			return w.weigh(m, n.Inputs[0])
 		}
+
 		switch n.Op {
 		case "Log":
 			w.repairLog(m, before, n)
@@ -80,8 +90,10 @@ func (w *Words) settle(m *onnx.Model) error {
 		default:
 			return w.weigh(m, w.made)
 		}
+
 		before = n
 	}
+
 	return w.weigh(m, w.made)
 }
 
@@ -106,10 +118,12 @@ func (w *Words) repairLog(m *onnx.Model, before, log *onnx.Node) {
 	if before.Op != "Add" {
 		return
 	}
+
 	added := cmp.Or(m.Constants[before.Inputs[1]], m.Constants[before.Inputs[0]])
 	if added == nil || slices.ContainsFunc(added.Values, func(v float64) bool { return v != 1 }) {
 		return
 	}
+
 	log.SetCurve(func(sum float64) float64 { return sublinear(sum - 1) })
 	w.notes = append(w.notes, fmt.Sprintf("a term that occurs n times in %q counts 1 + ln(n), as in "+
 		"scikit-learn; skl2onnx writes ln(1 + n) into the file", w.field))
@@ -144,15 +158,18 @@ func (w *Words) weigh(m *onnx.Model, to string) error {
 	if to == from {
 		return nil
 	}
+
 	counts := num.NewGrid(3, n)
 	for i := range n {
 		counts.Row(0)[i], counts.Row(1)[i] = 1, float64(i+2)
 	}
+
 	given := map[string]*onnx.Tensor{from: {Shape: []int{3, n}, Values: counts.Values}}
 	values, err := m.Run(given, to)
 	if err != nil {
 		return err
 	}
+
 	out := graph.GridOf(values[to])
 	follows := func(f func(count float64) float64) bool {
 		if out.Rows != 3 || out.Cols != n {
@@ -167,6 +184,7 @@ func (w *Words) weigh(m *onnx.Model, to string) error {
 		}
 		return true
 	}
+
 	switch {
 	case follows(func(count float64) float64 { return count }):
 	case follows(func(count float64) float64 { return min(count, 1) }):
@@ -183,11 +201,13 @@ func (w *Words) weigh(m *onnx.Model, to string) error {
 			Try: "use a TfidfVectorizer or a CountVectorizer",
 		}
 	}
+
 	weights := slices.Clone(out.Row(0))
 	first := weights[0]
 	for i, v := range weights { // a recipe has room for few digits
 		weights[i], _ = strconv.ParseFloat(strconv.FormatFloat(v/first, 'g', 6, 64), 64)
 	}
+
 	if w.Norm != "" && slices.Max(weights) != slices.Min(weights) {
 		w.Weights = weights
 	}

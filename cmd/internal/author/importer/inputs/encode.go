@@ -34,14 +34,17 @@ func (c *Client) EncodeLines(length int) []recipe.Line {
 				continue
 			}
 			out = append(out, &recipe.Squares{To: to, Count: 1, From: from})
+
 		case SlotTerm:
 			if s.Of == 0 {
 				out = append(out, c.WordsOf(s.Column).lines(value.Field, i)...)
 			}
+
 		case SlotStep:
 			out = c.stepLines(out, i)
 		}
 	}
+
 	return out
 }
 
@@ -52,6 +55,7 @@ func (c *Client) RequestLines() (out []recipe.Line) {
 	for _, s := range c.Slots {
 		marked[s.Column] = marked[s.Column] || s.Kind == SlotEmpty
 	}
+
 	for i, col := range c.Columns {
 		if col.Use == ColumnUnused {
 			continue
@@ -69,6 +73,7 @@ func (c *Client) RequestLines() (out []recipe.Line) {
 			out = append(out, &recipe.Known{Field: col.Name, Values: col.Values})
 		}
 	}
+
 	return append(out, c.engineeredLines()...)
 }
 
@@ -85,14 +90,19 @@ func oneOf(out []recipe.Line, to recipe.Place, field, value string) []recipe.Lin
 // stepLines adds a slot that compares a number with a threshold to the recipe's lines.
 func (c *Client) stepLines(out []recipe.Line, at int) []recipe.Line {
 	s := c.Slots[at]
-	value, edge, comparison := c.ComparedValue(s.Column), s.Edge, recipe.Above
+	value := c.ComparedValue(s.Column)
+	edge := s.Edge
+	comparison := recipe.Above
 	if s.Reached {
-		edge, comparison = num.After(edge), recipe.AtLeast
+		edge = num.After(edge)
+		comparison = recipe.AtLeast
 	}
+
 	if last, ok := out[len(out)-1].(*recipe.Steps); ok && last.Of == value {
 		last.Edges = append(last.Edges, edge)
 		return out
 	}
+
 	return append(out, &recipe.Steps{
 		To: recipe.Place{Vector: VectorName, Slot: at}, Of: value, Comparison: comparison,
 		Edges: []float32{edge},
@@ -121,11 +131,13 @@ func (c *Client) Readable() error {
 	if room >= 0 {
 		return nil
 	}
+
 	p := spec.Problem{
 		What: fmt.Sprintf("the client's part of the model is %s larger than the limit of %s",
 			show.Bytes(int64(-room)), show.Bytes(recipe.BytesMax-RestBytes)),
 		Try: "merge rare categories, for example with min_frequency of OneHotEncoder",
 	}
+
 	if c.Words != nil {
 		p.Try = SmallerVocabulary
 	}

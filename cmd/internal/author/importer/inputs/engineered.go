@@ -46,6 +46,7 @@ func (t *Table) parseFormulas(texts []string, header *ingest.Table) error {
 		name, _, _ := strings.Cut(text, "=")
 		p.results = append(p.results, strings.TrimSpace(name))
 	}
+
 	for i, text := range texts {
 		_, source, _ := strings.Cut(text, "=")
 		name, at := p.results[i], c.ColumnNamed(p.results[i])
@@ -63,11 +64,14 @@ func (t *Table) parseFormulas(texts []string, header *ingest.Table) error {
 		case at < 0 || !c.Columns[at].asked():
 			continue
 		}
+
 		expression, err := parser.ParseExpr(source)
-		if p.err = err; err == nil {
+		p.err = err
+		if err == nil {
 			c.engineered = append(c.engineered,
 				&engineering{column: at, text: text, root: p.parse(expression)})
 		}
+
 		if p.err != nil {
 			return spec.Problem{
 				What: fmt.Sprintf("the formula %q is invalid: %v", text, p.err),
@@ -75,6 +79,7 @@ func (t *Table) parseFormulas(texts []string, header *ingest.Table) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -113,6 +118,7 @@ func (p *formulaParser) parse(e ast.Expr) *Formula {
 		if v, err := strconv.ParseFloat(e.Value, 64); err == nil {
 			return p.Constant(v)
 		}
+
 	case *ast.UnaryExpr:
 		if e.Op == token.NOT {
 			return p.not(p.parse(e.X))
@@ -120,6 +126,7 @@ func (p *formulaParser) parse(e ast.Expr) *Formula {
 		if e.Op == token.SUB {
 			return p.Apply(recipe.OpSub, p.Constant(0), p.parse(e.X))
 		}
+
 	case *ast.BinaryExpr:
 		return p.binary(e.Op.String(), e.X, e.Y)
 	case *ast.CallExpr:
@@ -145,6 +152,7 @@ func (p *formulaParser) call(name string, args ...ast.Expr) *Formula {
 		return p.fail(fmt.Errorf("there is no operator %q with %s", name,
 			show.Count(len(args), "operand")))
 	}
+
 	var x []*Formula
 	for _, arg := range args {
 		operand := p.parse(arg)
@@ -153,6 +161,7 @@ func (p *formulaParser) call(name string, args ...ast.Expr) *Formula {
 		}
 		x = append(x, operand)
 	}
+
 	return p.Apply(op, x...)
 }
 
@@ -166,6 +175,7 @@ func (p *formulaParser) binary(op string, x, y ast.Expr) *Formula {
 	case op != "==" || !ok || l.Value[0] != '"':
 		return p.call(op, x, y)
 	}
+
 	category, _ := strconv.Unquote(l.Value) // The parser has checked it.
 	at := p.input(nameIn(x), true)
 	if col := &p.table.Client.Columns[at]; p.err == nil && !slices.Contains(col.trained(), category) {
@@ -179,29 +189,39 @@ func (p *formulaParser) binary(op string, x, y ast.Expr) *Formula {
 
 // input returns the index of a column that a formula reads, and adds it if the model lacks it.
 func (p *formulaParser) input(name string, categorical bool) int {
-	t, c := p.table, p.table.Client
+	t := p.table
+	c := p.table.Client
 	if slices.Contains(p.results, name) {
 		p.fail(fmt.Errorf("%q has a formula too, which must be written out here", name))
 	} else if columnIn(p.header, name) < 0 || !abi.ValidLabel(name) || slices.Contains(t.Labels,
 		name) {
 		p.fail(fmt.Errorf("the rows have no input column %q", name))
 	}
+
 	if p.err != nil {
 		return 0
 	}
+
 	at := c.ColumnNamed(name)
 	if at < 0 {
 		at, c.Columns = len(c.Columns), append(c.Columns, Column{Name: name, Use: ColumnUnused})
 		t.Ignored = slices.DeleteFunc(t.Ignored, func(other string) bool { return other == name })
 	}
+
 	col := &c.Columns[at]
 	if col.Use == ColumnUnused {
-		if col.Use, col.operand = ColumnRead, true; categorical && len(col.Values) == 0 {
-			col.Values, col.Absent = []string{"?"}, "?"
-			col.open, col.invented, col.unlisted = true, true, true
+		col.Use = ColumnRead
+		col.operand = true
+		if categorical && len(col.Values) == 0 {
+			col.Values = []string{"?"}
+			col.Absent = "?"
+			col.open = true
+			col.invented = true
+			col.unlisted = true
 			col.Empty = slices.ContainsFunc(cellsOf(p.header, name), ingest.Missing)
 		}
 	}
+
 	if col.Text || col.Numeric() == categorical {
 		p.fail(errors.New("only a column of categories can be compared with a text, as in " +
 			`job == "fixed", and it has no other use`))
@@ -214,14 +234,18 @@ func (p *formulaParser) input(name string, categorical bool) int {
 func (t *Table) engineer() error {
 	const tolerance = 1e-6 // It admits columns of 32-bit floats.
 	for i, e := range t.Client.engineered {
-		col, calc := &t.Client.Columns[e.column], newCalculator([]*Formula{e.root})
+		col := &t.Client.Columns[e.column]
+		calc := newCalculator([]*Formula{e.root})
 		for r, row := range t.Rows {
 			calc.run(row, false)
-			got, want := calc.values[len(calc.values)-1], row[e.column].Number
+			got := calc.values[len(calc.values)-1]
+			want := row[e.column].Number
 			if num.Identical(got, want) || math.IsNaN(got) && want == col.MissingNumber() {
 				continue
 			}
-			if e.inexact = true; !(math.Abs(got-want) <= tolerance*max(math.Abs(want), tolerance)) {
+
+			e.inexact = true
+			if !(math.Abs(got-want) <= tolerance*max(math.Abs(want), tolerance)) {
 				return spec.Problem{
 					What: fmt.Sprintf("the formula %q gives %v in row %d, but the column has %v",
 						e.text, got, t.Places[r]+1, want),
@@ -229,6 +253,7 @@ func (t *Table) engineer() error {
 				}
 			}
 		}
+
 		t.requireOperands(calc)
 		t.refuseSentinels(e)
 		col.alias, t.engineered = "e"+strconv.Itoa(i+1), append(t.engineered, col.Name)
@@ -240,10 +265,12 @@ func (t *Table) engineer() error {
 // would take it for false. Gaps in the rows show that the model was trained with that result.
 func (t *Table) requireOperands(calc *calculator) {
 	for i := range t.Client.Columns {
-		col, gap := &t.Client.Columns[i], func(row []Cell) bool { return math.IsNaN(row[i].Number) }
+		col := &t.Client.Columns[i]
+		gap := func(row []Cell) bool { return math.IsNaN(row[i].Number) }
 		if !col.operand || !col.Numeric() || slices.ContainsFunc(t.Rows, gap) {
 			continue
 		}
+
 		for _, row := range t.Rows {
 			row = slices.Clone(row)
 			row[i].Number = math.NaN()
@@ -276,15 +303,19 @@ func (t *Table) refuseSentinels(e *engineering) {
 func (c *Client) engineeredLines() []recipe.Line {
 	w := &formulaWriter{columns: c.Columns, prefix: "w", names: make(map[*Formula]string)}
 	for _, e := range c.engineered {
-		col, f, a := &c.Columns[e.column], e.root, NewAlgebra()
+		col := &c.Columns[e.column]
+		f := e.root
+		a := NewAlgebra()
 		if r := c.describe(col).Range; r.Min != nil && !r.Advisory && !col.Banded {
 			outside := a.Apply(recipe.OpMax, a.Apply(recipe.OpLess, f, a.Constant(col.Low)),
 				a.Apply(recipe.OpLess, a.Constant(col.High), f))
 			f = a.Apply(recipe.OpIf, outside, a.Constant(math.Inf(1)), f)
 		}
+
 		if v, ok := col.Sentinel(); ok {
 			f = a.Apply(recipe.OpIf, a.Apply(recipe.OpMissing, f), a.Constant(v), f)
 		}
+
 		// The product gives a formula of a single term a line of its own.
 		f = &Formula{
 			column: -1, kind: formulaOperation, op: recipe.OpMul, operands: []*Formula{f, a.Constant(1)},

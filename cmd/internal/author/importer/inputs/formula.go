@@ -67,12 +67,14 @@ func (f *Formula) Rounds() bool {
 	if f == nil {
 		return false
 	}
+
 	continuous := make(map[*Formula]bool)
 	for _, g := range inOrder([]*Formula{f}) {
 		x := g.operands
 		if g.op == recipe.OpIf {
 			x = x[1:]
 		}
+
 		continuous[g] = g.kind == formulaColumn ||
 			slices.ContainsFunc(x, func(x *Formula) bool { return continuous[x] })
 		switch g.op {
@@ -86,6 +88,7 @@ func (f *Formula) Rounds() bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -180,11 +183,14 @@ func (a *Algebra) fold(op recipe.Operator, x []*Formula) *Formula {
 		}
 		column = max(column, f.column)
 	}
+
 	values := make([]float64, len(x))
 	for i, f := range x {
 		values[i] = f.number
 	}
-	otherwise, codes := op.Apply(values), make(map[string]float64)
+
+	otherwise := op.Apply(values)
+	codes := make(map[string]float64)
 	for _, f := range x {
 		a.work += len(f.codes)
 		for category := range f.codes {
@@ -196,6 +202,7 @@ func (a *Algebra) fold(op recipe.Operator, x []*Formula) *Formula {
 			}
 		}
 	}
+
 	return a.coded(column, codes, otherwise)
 }
 
@@ -213,6 +220,7 @@ func (a *Algebra) single(f *Formula) *Formula {
 	if known := a.singles[f]; known != nil {
 		return known
 	}
+
 	out := f
 	switch f.op {
 	case recipe.OpSingle, recipe.OpMissing, recipe.OpLess, recipe.OpAtMost, recipe.OpEqual:
@@ -222,6 +230,7 @@ func (a *Algebra) single(f *Formula) *Formula {
 		if f.kind != formulaPick {
 			out = a.Apply(recipe.OpSingle, f)
 		}
+
 	default:
 		var operands []*Formula
 		for _, operand := range f.operands {
@@ -229,6 +238,7 @@ func (a *Algebra) single(f *Formula) *Formula {
 		}
 		out = a.Apply(recipe.OpSingle, a.Apply(f.op, operands...))
 	}
+
 	a.singles[f] = out
 	return out
 }
@@ -248,9 +258,11 @@ func inOrder(roots []*Formula) []*Formula {
 		}
 		out = append(out, f)
 	}
+
 	for _, f := range roots {
 		visit(f)
 	}
+
 	return out
 }
 
@@ -273,6 +285,7 @@ func newCalculator(roots []*Formula) *calculator {
 		}
 		c.operands = append(c.operands, operands)
 	}
+
 	c.values = make([]float64, len(c.order))
 	return c
 }

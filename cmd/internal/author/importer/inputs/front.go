@@ -47,9 +47,11 @@ func (c *Client) findFront(m *onnx.Model) {
 			}
 			feed.elements[i] = computed[f]
 		}
+
 		c.front.feeds[name] = feed
 		inputs = append(inputs, onnx.Value{Name: name, Shape: s.shape[1:]})
 	}
+
 	sent := t
 	if inputs != nil {
 		c.front.rest = m.From(inputs...)
@@ -57,14 +59,17 @@ func (c *Client) findFront(m *onnx.Model) {
 		maps.Copy(given, c.front.feeds)
 		sent = traceFront(c.front.rest, c.Columns, given)
 	}
+
 	c.markUsed(sent.ends())
 	for at, v := range t.sentinels {
 		c.Columns[at].setSentinel(v)
 	}
+
 	for at, codes := range t.codes {
 		codes = slices.DeleteFunc(codes, func(v float64) bool { return !num.Finite(v) })
 		c.Columns[at].Codes = slices.Compact(slices.Sorted(slices.Values(codes)))
 	}
+
 	c.front.name(m)
 }
 
@@ -89,6 +94,7 @@ func (c *Client) symbols() map[string]*symbols {
 	for _, in := range c.Inputs {
 		out[in.Name] = &symbols{shape: append([]int{1}, in.Shape...)}
 	}
+
 	for i, col := range c.Columns {
 		f := &Formula{kind: formulaColumn, column: i}
 		if col.Values != nil || col.Text {
@@ -101,6 +107,7 @@ func (c *Client) symbols() map[string]*symbols {
 			s.elements = append(s.elements, f)
 		}
 	}
+
 	return out
 }
 
@@ -109,42 +116,53 @@ func (t *frontTracer) frontier() []string {
 	var before []string
 	trees := false
 	for _, n := range t.weights {
-		before, trees = append(before, n.Inputs...), trees || n.Forest != nil
+		before = append(before, n.Inputs...)
+		trees = trees || n.Forest != nil
 	}
-	dynamic, results := make(map[string]bool), make(map[string]bool)
+
+	dynamic := make(map[string]bool)
+	results := make(map[string]bool)
 	for _, in := range t.model.Inputs {
 		dynamic[in.Name] = true
 	}
+
 	for _, n := range graph.Needed(t.model, before...) {
 		varying := slices.DeleteFunc(slices.Clone(n.Inputs), func(in string) bool { return !dynamic[in] })
 		if len(varying) == 0 || n.Op == "Shape" || n.Op == "Size" {
 			continue
 		}
+
 		for _, out := range n.Outputs {
 			dynamic[out] = out != ""
 		}
+
 		if t.isStep(n, varying, trees) || reshapes(n) && results[n.Inputs[0]] {
 			results[n.Outputs[0]] = t.tensors[n.Outputs[0]] != nil
 		}
 	}
+
 	var out []string
 	wanted := make(map[string]bool)
 	for _, o := range t.model.Outputs {
 		wanted[o.Name] = true
 	}
+
 	for _, n := range slices.Backward(t.model.Nodes) {
 		if !slices.ContainsFunc(n.Outputs, func(name string) bool { return wanted[name] }) {
 			continue
 		}
+
 		name := n.Outputs[0]
 		if s := t.tensors[name]; results[name] && !s.texts() && len(s.shape) > 0 && s.shape[0] == 1 {
 			out = append(out, name)
 			continue
 		}
+
 		for _, in := range n.Inputs {
 			wanted[in] = true
 		}
 	}
+
 	slices.Reverse(out)
 	return out
 }
@@ -181,14 +199,17 @@ func (t *frontTracer) ends() []*Formula {
 	taken := make(map[string]bool)
 	take := func(name string) {
 		if s := t.tensors[name]; s != nil && !taken[name] {
-			out, taken[name] = append(out, s.elements...), true
+			out = append(out, s.elements...)
+			taken[name] = true
 		}
 	}
+
 	var outputs []string
 	for _, o := range t.model.Outputs {
 		take(o.Name)
 		outputs = append(outputs, o.Name)
 	}
+
 	untraced := func(name string) bool { return name != "" && t.tensors[name] == nil }
 	for _, n := range graph.Needed(t.model, outputs...) {
 		if slices.ContainsFunc(n.Outputs, untraced) {
@@ -197,6 +218,7 @@ func (t *frontTracer) ends() []*Formula {
 			}
 		}
 	}
+
 	return out
 }
 
@@ -206,17 +228,20 @@ func (c *Client) markUsed(ends []*Formula) {
 	for i := range c.Columns {
 		c.Columns[i].Use = ColumnUnused
 	}
+
 	var formulas []*Formula
 	for _, f := range inOrder(ends) {
 		if f.column >= 0 {
 			c.Columns[f.column].Use = ColumnSent
 		}
 	}
+
 	for _, col := range c.Columns {
 		if col.Formula != nil && col.Use == ColumnSent {
 			formulas = append(formulas, col.Formula)
 		}
 	}
+
 	c.front.calculator = newCalculator(formulas)
 	for _, f := range c.front.calculator.order {
 		if f.column >= 0 && c.Columns[f.column].Use == ColumnUnused {

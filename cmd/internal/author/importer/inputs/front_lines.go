@@ -25,15 +25,18 @@ func (c *Client) FormulaLines() []recipe.Line {
 	if c.front.calculator == nil {
 		return nil
 	}
+
 	w := &formulaWriter{
 		columns: c.Columns, names: make(map[*Formula]string), tables: make(map[*[]float32]string),
 		prefix: "u",
 	}
+
 	for _, col := range c.Columns {
 		if col.Formula != nil && col.Use == ColumnSent {
 			w.names[col.Formula] = col.Name
 		}
 	}
+
 	w.write(c.front.calculator.order)
 	return w.lines
 }
@@ -86,6 +89,7 @@ func (w *formulaWriter) postfix(words []string, f *Formula) []string {
 			words = w.postfix(words, operand)
 		}
 	}
+
 	if f.kind != formulaPick {
 		return append(words, string(f.op))
 	}

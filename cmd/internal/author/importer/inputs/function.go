@@ -67,24 +67,29 @@ func (g *Function) At(v Cell) float64 {
 // FunctionOf returns the function that the node computes for a column. It is the identity unless
 // the column has a secret formula.
 func (c *Client) FunctionOf(at int) (*Function, error) {
-	g, f := &Function{Source: at, columns: c.Columns}, c.Columns[at].Formula
+	g := &Function{Source: at, columns: c.Columns}
+	f := c.Columns[at].Formula
 	if f == nil || c.Columns[at].Banded || !f.secret() && !c.selects(f) {
 		return g, nil
 	}
+
 	if names := c.ReadBy(f); len(names) != 1 {
 		return nil, spec.Problem{
-			What: fmt.Sprintf("clients would combine the columns %s in the steps before the first weights (%s), "+
-				"which makes the trained parameters of those steps public", show.List(names),
+			What: fmt.Sprintf(
+				"clients would combine the columns %s in the steps before the first weights (%s), "+
+					"which makes the trained parameters of those steps public", show.List(names),
 				show.List(c.front.operators)),
 			Try: "combine the raw columns before training, and declare each result with --formula" +
 				spec.OrPublic,
 		}
 	}
+
 	g.calculator, g.row = newCalculator([]*Formula{f}), make([]Cell, len(c.Columns))
 	for _, read := range g.calculator.order {
 		if read.column >= 0 {
 			g.Source = read.column
 		}
 	}
+
 	return g, nil
 }

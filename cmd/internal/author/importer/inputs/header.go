@@ -21,16 +21,19 @@ func readHeader(file *ingest.File, m *onnx.Model, o spec.Options) (*ingest.Table
 			named = append(named, in.Name)
 		}
 	}
+
 	example := "age,pressure,disease"
 	if len(named) > 0 {
 		example = strings.Join(named, ",")
 	}
+
 	t, err := file.Table(example, func(name string) bool {
 		return ingest.HasColumn(name, named) || slices.Contains(named, exported(name))
 	})
 	if e, ok := errors.AsType[*ingest.InputError](err); !ok || e.Code == ingest.CodeSheet {
 		return t, err
 	}
+
 	return file.Table(example, func(name string) bool {
 		return strings.TrimSpace(name) != "" && !hasNumber(name)
 	})

@@ -48,11 +48,13 @@ func (t *Table) findOptional() {
 			col.Empty = handled[i]
 		}
 	}
+
 	for i := range c.Columns {
 		col := &c.Columns[i]
 		if !col.Numeric() || !col.asked() || col.Empty || col.Use == ColumnSent && !handled[i] {
 			continue
 		}
+
 		plain := slices.Clone(base)
 		plain[i].Number = math.NaN()
 		wary := slices.Clone(plain)
@@ -78,16 +80,19 @@ func (t *Table) completeRow() []Cell {
 			row[i].Number = t.Rows[at][i].Number
 		}
 	}
+
 	t.Client.compute(row, false)
 	return row
 }
 
 // handled returns the columns in which the model behind the client's steps answers NaN.
 func (t *Table) handled(base []Cell) map[int]bool {
-	c, m := t.Client, t.Client.front.rest
+	c := t.Client
+	m := t.Client.front.rest
 	if !slices.ContainsFunc(m.Nodes, t.handlesGaps) {
 		return nil
 	}
+
 	var columns []int
 	var rows [][]Cell
 	for i, col := range c.Columns {
@@ -97,6 +102,7 @@ func (t *Table) handled(base []Cell) map[int]bool {
 			columns, rows = append(columns, i), append(rows, row)
 		}
 	}
+
 	var answers num.Grid
 	if numbers := graph.AnswerOf(m).Numbers; numbers != "" && rows != nil {
 		values, err := m.Run(c.givenTo(m.Inputs, rows), numbers)
@@ -105,10 +111,12 @@ func (t *Table) handled(base []Cell) map[int]bool {
 		}
 		answers = graph.GridOf(values[numbers])
 	}
+
 	handled := make(map[int]bool)
 	for row, i := range columns {
 		handled[i] = answers.Values == nil || !slices.ContainsFunc(answers.Row(row), math.IsNaN)
 	}
+
 	return handled
 }
 
@@ -137,11 +145,13 @@ func (t *Table) dropUnanswered() error {
 		if len(t.Rows) == before {
 			continue
 		}
+
 		p := spec.Problem{
 			What: fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values",
 				col.Name, before-len(t.Rows)),
 			Try: "fill in the cells, or train the model with a SimpleImputer",
 		}
+
 		if col.Formula != nil {
 			p = spec.Problem{
 				What: fmt.Sprintf("the model is not defined for the values of %s in %d rows",
@@ -152,6 +162,7 @@ func (t *Table) dropUnanswered() error {
 		if len(t.Rows) < RowsMin {
 			return p
 		}
+
 		t.Unread = append(t.Unread, p.What)
 	}
 	return nil

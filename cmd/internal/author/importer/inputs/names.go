@@ -92,6 +92,7 @@ func (t *Table) testsMembership(m *onnx.Model, at int) bool {
 			probes[i] = slices.Clone(t.Rows[i])
 			probes[i][at] = value
 		}
+
 		output := graph.AnswerOf(m).Numbers
 		values, err := m.Run(t.Client.Given(probes), output)
 		if err != nil || values[output] == nil {
@@ -198,6 +199,7 @@ func (c *Column) namesWarning(n Names, exposed, sealed bool) string {
 		return fmt.Sprintf("clients compute a step that shows the special names of %q; if those are "+
 			"secret, make the column a text, encode it on its own, and publish its whole vocabulary "+
 			"with --categories", c.Name)
+
 	case c.survey.selective:
 		fix := "publish the column's whole vocabulary with --categories"
 		if !sealed {
@@ -206,10 +208,12 @@ func (c *Column) namesWarning(n Names, exposed, sealed bool) string {
 		return fmt.Sprintf("the module lists only the special names of %q (%s), and %d of %d rows have "+
 			"others; if that list is secret, %s, and if it is personal data, train without the column",
 			c.Name, show.Quoted(n.Names), c.survey.unlisted, c.survey.rows, fix)
+
 	case len(unexpected) > 0:
 		return fmt.Sprintf("the module also publishes %s of %q that the model knows but the vocabulary "+
 			"lacks (%s); add them to --categories, or train without them",
 			show.Count(len(unexpected), "name"), c.Name, show.Quoted(unexpected))
+
 	case c.vocabulary == nil && 2*c.survey.unique > c.survey.rows:
 		return fmt.Sprintf("the published names of %q identify %d of %d rows; if they are personal "+
 			"data, train without the column, and otherwise confirm them with --categories",

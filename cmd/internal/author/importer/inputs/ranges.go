@@ -80,13 +80,17 @@ func (c *Column) Measure(values []float64) {
 	if len(values) == 0 {
 		values = []float64{0}
 	}
-	low, high := slices.Min(values), slices.Max(values)
+
+	low := slices.Min(values)
+	high := slices.Max(values)
 	c.Whole = !slices.ContainsFunc(values, func(v float64) bool { return v != math.Trunc(v) })
 	const codes = 10 // So few whole numbers are codes rather than quantities.
 	if c.Whole && high-low < codes {
-		c.Low, c.High = low, high
+		c.Low = low
+		c.High = high
 		return
 	}
+
 	step := num.RoundStep(high - low)
 	c.Low = num.RoundTo((math.Floor(low/step)-1)*step, step)
 	c.High = num.RoundTo((math.Ceil(high/step)+1)*step, step)
@@ -108,13 +112,18 @@ func (c *Client) saturates(rows [][]Cell) bool {
 			lows, highs = append(lows, slices.Min(values)), append(highs, slices.Max(values))
 		}
 	}
+
 	if len(c.Inputs) != 1 || len(lows) < fewest {
 		return false
 	}
-	low, high, reach := slices.Min(lows), slices.Max(highs), 0
+
+	low := slices.Min(lows)
+	high := slices.Max(highs)
+	reach := 0
 	for i := range lows {
 		reach += num.Bit(highs[i]-lows[i] >= (1-near)*(high-low))
 	}
+
 	return part*reach >= len(lows)
 }
 
@@ -127,23 +136,29 @@ func (c *Client) rangeCount(m *onnx.Model, rows [][]Cell) int {
 	if len(shape) != 2 || shape[1] < 2 || !slices.ContainsFunc(m.Nodes, graph.IsRecurrent) {
 		return 1
 	}
+
 	features := make([][]float64, shape[1])
 	for i, col := range c.Columns {
 		if f := col.at % len(features); col.Formula == nil {
 			features[f] = append(features[f], FiniteIn(rows, i)...)
 		}
 	}
-	low, high, narrowest := math.Inf(1), math.Inf(-1), math.Inf(1)
+
+	low := math.Inf(1)
+	high := math.Inf(-1)
+	narrowest := math.Inf(1)
 	for _, v := range features {
 		if len(v) == 0 {
 			continue
 		}
 		slices.Sort(v)
 		last := len(v) - 1
-		if low, high = min(low, v[0]), max(high, v[last]); v[last/tail] < v[last-last/tail] {
+		low, high = min(low, v[0]), max(high, v[last])
+		if v[last/tail] < v[last-last/tail] {
 			narrowest = min(narrowest, v[last]-v[0])
 		}
 	}
+
 	if widely*narrowest < high-low {
 		return len(features)
 	}
@@ -153,7 +168,8 @@ func (c *Client) rangeCount(m *onnx.Model, rows [][]Cell) int {
 // shareRanges gives the same range to every nth number of the input. The rows alone would refuse a
 // picture with something in a corner where they have nothing.
 func (c *Client) shareRanges(n int) {
-	low, high := slices.Repeat([]float64{math.Inf(1)}, n), slices.Repeat([]float64{math.Inf(-1)}, n)
+	low := slices.Repeat([]float64{math.Inf(1)}, n)
+	high := slices.Repeat([]float64{math.Inf(-1)}, n)
 	for _, col := range c.Columns {
 		if !col.Numeric() {
 			return
@@ -162,6 +178,7 @@ func (c *Client) shareRanges(n int) {
 			low[f], high[f] = min(low[f], col.Low), max(high[f], col.High)
 		}
 	}
+
 	for i := range c.Columns {
 		if col := &c.Columns[i]; col.Formula == nil {
 			col.Low, col.High = low[col.at%n], high[col.at%n]
@@ -177,6 +194,7 @@ func (c *Client) widenComputed(rows [][]Cell) {
 	if len(c.front.calculator.order) == 0 {
 		return
 	}
+
 	rare, extreme := c.unusualRows(rows)
 	unknown := [][]Cell{c.withUnknownCodes(rows[0])}
 	for i := range c.Columns {
@@ -184,6 +202,7 @@ func (c *Client) widenComputed(rows [][]Cell) {
 		if col.Formula == nil {
 			continue
 		}
+
 		gap := func(row []Cell) bool { return math.IsNaN(row[i].Number) }
 		col.Empty = col.Empty && (c.Sealed && col.Formula.secret() ||
 			slices.ContainsFunc(slices.Concat(rows, rare, unknown), gap))
@@ -198,7 +217,9 @@ func (c *Client) widenComputed(rows [][]Cell) {
 			}
 			values = append(values, v)
 		}
-		if col.Measure(values); col.Low == col.High {
+
+		col.Measure(values)
+		if col.Low == col.High {
 			col.Low, col.High = min(col.Low, 0), max(col.High, 1)
 		}
 	}
@@ -226,8 +247,10 @@ func (c *Client) unusualRows(rows [][]Cell) (rare, extreme [][]Cell) {
 			count = max(count, min(len(col.Values)+len(col.Codes), most))
 		}
 	}
+
 	for n := range count {
-		odd, far := slices.Clone(rows[n%len(rows)]), slices.Clone(rows[n%len(rows)])
+		odd := slices.Clone(rows[n%len(rows)])
+		far := slices.Clone(rows[n%len(rows)])
 		for i, col := range c.Columns {
 			phase := (n + i*(n/phases)) % phases
 			switch {
@@ -243,12 +266,15 @@ func (c *Client) unusualRows(rows [][]Cell) (rare, extreme [][]Cell) {
 				odd[i].Number = col.MissingNumber()
 			}
 		}
+
 		c.compute(odd, false)
-		if rare = append(rare, odd); n < fewest {
+		rare = append(rare, odd)
+		if n < fewest {
 			c.compute(far, false)
 			extreme = append(extreme, far)
 		}
 	}
+
 	return rare, extreme
 }
 
@@ -272,9 +298,12 @@ func (c *Client) AllowOutsideSquares() bool {
 	if c.Extrapolates {
 		return false
 	}
-	if c.Extrapolates = true; !c.warns() || c.picture {
+
+	c.Extrapolates = true
+	if !c.warns() || c.picture {
 		return false
 	}
+
 	c.Headroom = squaresHeadroomBits
 	c.LayOut()
 	return true
@@ -294,10 +323,13 @@ func (c *Client) NumberSlot(at int) Slot {
 	case c.Headroom > 0 && col.Low == col.High:
 		s.Shift = max(s.Shift, 0)
 	case half < s.Shift-1: // The numbers are far from 0, as years are.
-		s.Shift, s.Middle = half, (col.Low+col.High)/2
+		s.Shift = half
+		s.Middle = (col.Low + col.High) / 2
 	case half < s.Shift && c.Sealed: // The slot may be the only limit on the numbers.
-		s.Shift, s.Middle = half, (col.Low+col.High)/2
+		s.Shift = half
+		s.Middle = (col.Low + col.High) / 2
 	}
+
 	if indicator := col.Formula != nil && col.Whole && col.Low == 0 && col.High == 1; !indicator {
 		s.Shift += c.Headroom
 	}

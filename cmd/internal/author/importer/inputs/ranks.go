@@ -32,20 +32,25 @@ func (c *Client) rankLines() (out []recipe.Line) {
 		if col.Cuts == nil {
 			continue
 		}
-		x, rank := col.Name, c.ComparedValue(i)
+
+		x := col.Name
+		rank := c.ComparedValue(i)
 		if col.Formula == nil {
 			x = "n" + strconv.Itoa(i)
 			out = append(out, &recipe.Read{Name: x, Of: col.Value()})
 		}
+
 		words := []string{x, string(recipe.OpMissing), x, "0"}
 		for _, cut := range col.Cuts {
 			words = append(words, show.Literal(cut), x, string(recipe.OpLess), string(recipe.OpAdd))
 		}
+
 		words = append(words, string(recipe.OpIf))
 		if col.Banded { // Infinity marks a number that clients must refuse, so it gets no rank.
 			isInfinite := []string{x, show.Literal(math.Inf(1)), string(recipe.OpEqual), x}
 			words = slices.Concat(isInfinite, words, []string{string(recipe.OpIf)})
 		}
+
 		out = append(out, &recipe.Let{Name: rank.Key, Words: words})
 		if col.Empty {
 			out = append(out, &recipe.Optional{Of: rank})

@@ -34,6 +34,7 @@ func (c *Client) ReasonNames(reasons []spec.Reason) (map[string]string, error) {
 			names[name] = reason.Name
 		}
 	}
+
 	for _, e := range c.engineered {
 		name := c.Columns[e.column].Name
 		if names[name] != "" {
@@ -49,5 +50,6 @@ func (c *Client) ReasonNames(reasons []spec.Reason) (map[string]string, error) {
 			}
 		}
 	}
+
 	return names, nil
 }

@@ -101,6 +101,7 @@ func (c *Client) Send(slots []Slot) {
 	for _, s := range slots {
 		sent[s.Column] = true
 	}
+
 	var formulas []*Formula
 	for i := range c.Columns {
 		if col := &c.Columns[i]; col.Formula != nil && sent[i] {
@@ -109,33 +110,42 @@ func (c *Client) Send(slots []Slot) {
 			col.Use = ColumnUnused
 		}
 	}
+
 	c.Slots, c.front.calculator = slots, newCalculator(formulas)
 }
 
 // PublicParts describes the information in the client's part of a sealed model.
 func (c *Client) PublicParts() []string {
-	parts, names := []string{show.Count(c.Asked(), "column") + " with their ranges"}, 0
+	parts := []string{show.Count(c.Asked(), "column") + " with their ranges"}
+	names := 0
 	for _, col := range c.Columns {
 		if col.asked() {
 			names += len(col.choices()) + len(col.Codes)
 		}
 	}
+
 	if names > 0 {
 		parts[0] += " and " + show.Count(names, "category name")
 	}
-	steps, stepped := 0, make(map[int]bool)
+
+	steps := 0
+	stepped := make(map[int]bool)
 	for _, s := range c.Slots {
 		if s.Kind == SlotStep {
-			steps, stepped[s.Column] = steps+1, true
+			steps = steps + 1
+			stepped[s.Column] = true
 		}
 	}
+
 	if steps > 0 {
 		parts = append(parts, fmt.Sprintf("a grid of %s on %s", show.Count(steps, "round number"),
 			show.Count(len(stepped), "column")))
 	}
+
 	for _, e := range c.engineered {
 		parts = append(parts, "the formula "+e.text)
 	}
+
 	if len(c.Words) > 0 {
 		parts = append(parts, "the vocabulary")
 	}

@@ -42,12 +42,14 @@ func (w *Words) findStopWords(texts []string) {
 		!slices.ContainsFunc(w.Terms, func(term string) bool { return strings.Contains(term, " ") }) {
 		return
 	}
+
 	known := make(map[string]bool)
 	for _, term := range w.Terms {
 		for word := range strings.SplitSeq(term, " ") {
 			known[word] = true
 		}
 	}
+
 	split := w.splitter.function()
 	unknown := make(map[string]int) // the number of texts that have a word
 	for _, text := range texts {
@@ -57,10 +59,13 @@ func (w *Words) findStopWords(texts []string) {
 			}
 		}
 	}
-	english, uses := strings.Fields(englishStopWords), 0
+
+	english := strings.Fields(englishStopWords)
+	uses := 0
 	for _, word := range english {
 		uses += unknown[word]
 	}
+
 	if uses > len(texts)/10 && !slices.ContainsFunc(english, func(s string) bool { return known[s] }) {
 		w.stop = english
 		w.tokenizer.SetSplit(func(text string) []string {
@@ -73,6 +78,7 @@ func (w *Words) findStopWords(texts []string) {
 			"several words are counted, as in scikit-learn: the vocabulary has none of them, and the file "+
 			"does not record that step", w.field))
 	}
+
 	for _, word := range slices.Sorted(maps.Keys(unknown)) {
 		if n := unknown[word]; n > max(5, len(texts)/5) && !slices.Contains(w.stop, word) {
 			w.notes = append(w.notes, fmt.Sprintf("the word %.40q is frequent in %q, but part of no term: "+

@@ -63,6 +63,7 @@ func ReadTable(raw []byte, m *onnx.Model, o spec.Options) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	header, err := readHeader(file, m, o)
 	if err != nil {
 		return nil, err
@@ -70,11 +71,14 @@ func ReadTable(raw []byte, m *onnx.Model, o spec.Options) (*Table, error) {
 	if err := checkHeader(header); err != nil {
 		return nil, err
 	}
+
 	t, err := assign(header, m, o)
 	if err != nil {
 		return nil, err
 	}
-	t.encoding, t.decimal = file.Encoding, o.Decimal
+
+	t.encoding = file.Encoding
+	t.decimal = o.Decimal
 	t.noteSheets(header, o)
 	if err := t.Client.findWords(m); err != nil {
 		return nil, err
@@ -82,17 +86,21 @@ func ReadTable(raw []byte, m *onnx.Model, o spec.Options) (*Table, error) {
 	if err := t.Client.readVocabularies(o.Categories); err != nil {
 		return nil, err
 	}
+
 	if err := t.Client.findCategories(m, header); err != nil {
 		return nil, err
 	}
+
 	t.Client.findFront(m)
 	if err := t.Client.padCodes(); err != nil {
 		return nil, err
 	}
+
 	err = t.parseFormulas(o.Formulas, header)
 	if err := cmp.Or(err, t.checkNumbers(header), t.Client.checkCategories()); err != nil {
 		return nil, err
 	}
+
 	t.Client.measureTexts(header)
 	if err := t.read(raw, header); err != nil {
 		return nil, err
@@ -100,11 +108,13 @@ func ReadTable(raw []byte, m *onnx.Model, o spec.Options) (*Table, error) {
 	if err := t.ReadTraining(o); err != nil {
 		return nil, err
 	}
+
 	t.surveyNames(m)
 	t.findOptional()
 	if err := t.dropUnanswered(); err != nil {
 		return nil, err
 	}
+
 	t.keep(func(row int) bool { return row < rowsMax })
 	t.account(o.Scores.Columns, t.Client.gapIn)
 	t.measure(m, o.Ranges)
@@ -158,16 +168,19 @@ func (t *Table) read(raw []byte, file *ingest.Table) error {
 			Try:  "check that the model was trained",
 		}
 	}
+
 	for _, col := range t.Client.Columns {
 		if col.Formula == nil && !col.asked() && columnIn(file, col.Name) >= 0 {
 			t.Ignored = append(t.Ignored, col.Name)
 		}
 	}
+
 	options := t.readOptions()
 	found, err := rows.Read(raw, m, t.Client.About("", ""), options)
 	if err != nil {
 		return err
 	}
+
 	t.Warnings = file.LayoutWarnings()
 	answers := func(r rows.Row, names []string) (out []string) {
 		for _, name := range names {
@@ -175,20 +188,25 @@ func (t *Table) read(raw []byte, file *ingest.Table) error {
 		}
 		return out
 	}
-	t.raw, t.file = raw, found
+
+	t.raw = raw
+	t.file = found
 	for place, r := range found.Rows {
 		if len(t.Rows) == readMax {
 			break
 		}
+
 		row, err := t.Client.take(r)
 		if err != nil {
 			t.Unread = append(t.Unread, err.Error())
 			continue
 		}
+
 		t.Rows, t.Places = append(t.Rows, row), append(t.Places, place)
 		t.Truth = append(t.Truth, answers(r, t.Labels))
 		t.Original = append(t.Original, answers(r, t.Originals))
 	}
+
 	if all := len(t.Rows) + len(t.Unread); len(t.Rows) < RowsMin && all >= RowsMin {
 		return spec.Problem{
 			What: fmt.Sprintf("only %d of %d rows can be read; the first error is: %s",
@@ -196,6 +214,7 @@ func (t *Table) read(raw []byte, file *ingest.Table) error {
 			Try: "use the same format as in the training data",
 		}
 	}
+
 	if len(t.Rows) < RowsMin {
 		return spec.Problem{
 			What: fmt.Sprintf("the table has %d rows, but at least %d are needed", len(t.Rows), RowsMin),
@@ -210,10 +229,12 @@ func (c *Client) take(r rows.Row) ([]Cell, error) {
 	if r.Err != nil {
 		return nil, r.Err
 	}
+
 	var request map[string]any
 	if err := json.Unmarshal(r.Request, &request); err != nil {
 		return nil, fmt.Errorf("line %d: %w", r.Line, err)
 	}
+
 	numbers, _ := request[numbersField].(map[string]any)
 	row := make([]Cell, len(c.Columns))
 	for i, col := range c.Columns {
@@ -222,16 +243,19 @@ func (c *Client) take(r rows.Row) ([]Cell, error) {
 		case !col.asked():
 			row[i] = col.anyCell()
 		case col.Numeric():
-			if row[i].Number, ok = numbers[col.Name].(float64); !ok {
+			row[i].Number, ok = numbers[col.Name].(float64)
+			if !ok {
 				row[i].Number = col.MissingNumber()
 			}
 		default:
 			var err error
-			if row[i].Text, err = c.Columns[i].textOf(request); err != nil {
+			row[i].Text, err = c.Columns[i].textOf(request)
+			if err != nil {
 				return nil, fmt.Errorf("line %d: %w", r.Line, err)
 			}
 		}
 	}
+
 	c.compute(row, false)
 	return row, nil
 }
@@ -275,6 +299,7 @@ func (t *Table) Notes() []string {
 		notes = append(notes, cmp.Or(t.otherSheets,
 			fmt.Sprintf("the table was read from the sheet %.80q", t.sheet)))
 	}
+
 	if n := t.Coverage.Unscored; n > 0 {
 		notes = append(notes,
 			fmt.Sprintf("a production score is missing in %s", show.Count(n, "tested row")))
@@ -283,6 +308,7 @@ func (t *Table) Notes() []string {
 		notes = append(notes, fmt.Sprintf("the first %d usable rows were tested, and %d others were not",
 			rowsMax, n))
 	}
+
 	for i, col := range t.Client.Columns {
 		if col.unseen != nil && !col.unlisted {
 			notes = append(notes, fmt.Sprintf("%q has a category that the model was not trained on in %s, "+
@@ -295,6 +321,7 @@ func (t *Table) Notes() []string {
 			notes = append(notes, fmt.Sprintf("%q has no known value in any row", col.Name))
 		}
 	}
+
 	if texts := t.Client.InexactFormulas(); texts != nil {
 		notes = append(notes,
 			"the rows differ in their last digits from "+show.List(texts)+", which matters "+
@@ -370,6 +397,7 @@ func (t *Table) NumbersIn(cells [][]string, names []string, first int) (num.Grid
 			out.Row(i)[c] = v
 		}
 	}
+
 	return out, nil
 }
 
@@ -420,6 +448,7 @@ func SyntheticTable(m *onnx.Model) *Table {
 	if t.Client.findWords(m) != nil {
 		t.Client.Words = nil
 	}
+
 	for i := range RowsMin {
 		row := make([]Cell, len(t.Client.Columns))
 		for c := range row {
@@ -427,5 +456,6 @@ func SyntheticTable(m *onnx.Model) *Table {
 		}
 		t.Rows = append(t.Rows, row)
 	}
+
 	return t
 }

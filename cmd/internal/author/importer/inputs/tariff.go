@@ -28,7 +28,8 @@ func ReadTariff(raw []byte, o *spec.Options) (*additive.Model, error) {
 	}}
 
 	if o.Data == "" {
-		options.Encoding, options.Sheet = o.Encoding, o.Sheet
+		options.Encoding = o.Encoding
+		options.Sheet = o.Sheet
 		return tariff.Read(raw, options)
 	}
 
@@ -59,7 +60,9 @@ func ReadTariff(raw []byte, o *spec.Options) (*additive.Model, error) {
 
 	hasBins := o.Sheet != "" && tariff.HasBins(raw, o.Sheet)
 	if hasBins && (o.WithBins || data() == nil || !data().HasSheet(o.Sheet)) {
-		options.Sheet, o.Sheet, o.ChoseBins = o.Sheet, "", true
+		options.Sheet = o.Sheet
+		o.Sheet = ""
+		o.ChoseBins = true
 		return tariff.Read(raw, options)
 	}
 

@@ -50,7 +50,8 @@ var runPattern = regexp.MustCompile(`^(?:\(\?u\))?(\\b)?` +
 // splitterOf returns the splitter that a Tokenizer describes.
 func splitterOf(n *onnx.Node) (splitter, error) {
 	s := splitter{least: n.Int("mincharnum", 1)}
-	pattern, separators := n.Text("tokenexp", ""), n.Texts("separators")
+	pattern := n.Text("tokenexp", "")
+	separators := n.Texts("separators")
 	ok := n.Int("mark", 0) == 0
 	switch {
 	case pattern == ".": // skl2onnx's pattern for analyzer="char"
@@ -58,11 +59,13 @@ func splitterOf(n *onnx.Node) (splitter, error) {
 	case pattern != "":
 		ok = s.readPattern(pattern) && ok
 	case slices.Equal(separators, []string{""}):
-		s.set, s.most = "^", 1
+		s.set = "^"
+		s.most = 1
 	default:
 		pattern = strings.Join(separators, "|")
 		ok = s.readSeparators(separators) && ok
 	}
+
 	if !ok || s.least < 1 || s.least > leastMax || s.most > 0 && s.least > s.most {
 		return s, spec.Problem{
 			What: fmt.Sprintf("%s splits text with the unsupported pattern %.80q", n.Name, pattern),
@@ -78,13 +81,16 @@ func (s *splitter) readPattern(pattern string) bool {
 	if groups == nil {
 		return false
 	}
-	bounded, class := groups[1] != "", groups[3]
+
+	bounded := groups[1] != ""
+	class := groups[3]
 	repeats := len(groups[2]) / len(class)
 	count, _ := strconv.Atoi(cmp.Or(groups[4], "1"))
 	s.least = max(s.least, repeats-1+count)
 	if groups[2] != strings.Repeat(class, repeats) {
 		return false
 	}
+
 	switch class {
 	case `\w`, `[\w]`, wordClass:
 		s.kind = splitWords
@@ -94,12 +100,14 @@ func (s *splitter) readPattern(pattern string) bool {
 	default:
 		s.set = class[1 : len(class)-1]
 	}
+
 	if _, err := regexp.Compile("[" + s.set + "]"); err != nil || groups[1] != groups[5] {
 		return false
 	}
 	if !bounded {
 		return true
 	}
+
 	// Between word boundaries, a run of word characters is a whole word.
 	s.kind = splitWords
 	return strings.Trim(s.set, "-") == s.set &&
@@ -124,6 +132,7 @@ func (s *splitter) readSeparators(patterns []string) bool {
 			s.set += literal
 		}
 	}
+
 	s.set += hyphen
 	return len(patterns) > 0
 }
@@ -162,16 +171,20 @@ func (s splitter) line(field string) recipe.Line {
 func (s splitter) function() func(text string) []string {
 	class := "[" + strings.NewReplacer(`\`, `\\`, `[`, `\[`, `]`, `\]`).Replace(s.set) + "]"
 	repeated := fmt.Sprintf("{%d,}", s.least)
-	token, keep := class+repeated, ""
+	token := class + repeated
+	keep := ""
 	switch {
 	case s.characters():
 		token = `(?s:.)`
 	case s.kind == splitWords && s.set != "":
-		token, keep = wordClass+repeated, "^"+class+"+$"
+		token = wordClass + repeated
+		keep = "^" + class + "+$"
 	case s.kind == splitWords:
 		token = wordClass + repeated
 	}
-	tokens, kept := regexp.MustCompile(token), regexp.MustCompile(keep)
+
+	tokens := regexp.MustCompile(token)
+	kept := regexp.MustCompile(keep)
 	spaces := regexp.MustCompile("[" + pytext.Spaces + "]{2,}")
 	return func(text string) []string {
 		if s.lower {

@@ -98,6 +98,7 @@ func (t *frontTracer) projects(product *onnx.Node) bool {
 	if product.From != "MatMul" || t.tensors[product.Inputs[0]] == nil {
 		return false
 	}
+
 	follows := map[string]bool{product.Outputs[0]: true}
 	for _, n := range t.model.Nodes {
 		if !slices.ContainsFunc(n.Inputs, func(in string) bool { return follows[in] }) {
@@ -114,6 +115,7 @@ func (t *frontTracer) projects(product *onnx.Node) bool {
 			}
 		}
 	}
+
 	return false
 }
 
@@ -150,14 +152,18 @@ func (t *frontTracer) node(n *onnx.Node) []*symbols {
 	if n.Op == "Gather" && t.tensors[n.Inputs[1]].varies() {
 		return []*symbols{t.gather(t.model.Constants[n.Inputs[0]], t.tensors[n.Inputs[1]])}
 	}
+
 	in := make([]*symbols, len(n.Inputs))
 	for i, name := range n.Inputs {
-		if in[i] = t.tensors[name]; in[i] == nil && name != "" {
-			if in[i] = t.symbolsOf(t.model.Constants[name], nil); in[i] == nil {
+		in[i] = t.tensors[name]
+		if in[i] == nil && name != "" {
+			in[i] = t.symbolsOf(t.model.Constants[name], nil)
+			if in[i] == nil {
 				return nil
 			}
 		}
 	}
+
 	first := slices.IndexFunc(in, (*symbols).varies)
 	switch {
 	case first < 0, n.Op == "Shape", n.Op == "Size", n.Op == "Concat",
@@ -168,6 +174,7 @@ func (t *frontTracer) node(n *onnx.Node) []*symbols {
 	case slices.ContainsFunc(in, (*symbols).texts):
 		return []*symbols{t.onTexts(n, in)}
 	}
+
 	return []*symbols{t.onNumbers(n, in)}
 }
 
@@ -186,6 +193,7 @@ func (t *frontTracer) rearrange(n *onnx.Node, in []*symbols) []*symbols {
 		if s == nil {
 			continue
 		}
+
 		to := &onnx.Tensor{Shape: s.shape}
 		for _, f := range s.elements {
 			marked = append(marked, f)
@@ -200,17 +208,21 @@ func (t *frontTracer) rearrange(n *onnx.Node, in []*symbols) []*symbols {
 				to.Values = append(to.Values, markUnit*float64(len(marked)))
 			}
 		}
+
 		tensors[i] = to
 	}
+
 	t.work += len(marked) / 16 // Copying is cheap, and PolynomialFeatures does it for each product.
 	results, err := n.Apply(tensors)
 	if err != nil {
 		return nil
 	}
+
 	out := make([]*symbols, len(results))
 	for i, result := range results {
 		out[i] = t.symbolsOf(result, marked)
 	}
+
 	return out
 }
 
@@ -220,6 +232,7 @@ func (t *frontTracer) symbolsOf(tensor *onnx.Tensor, marked []*Formula) *symbols
 	if tensor == nil || len(tensor.Values)+len(tensor.Texts) > symbolsMax {
 		return nil
 	}
+
 	s := &symbols{shape: tensor.Shape}
 	for _, v := range tensor.Values {
 		if at := v / markUnit; at >= 1 && at <= float64(len(marked)) {
@@ -228,6 +241,7 @@ func (t *frontTracer) symbolsOf(tensor *onnx.Tensor, marked []*Formula) *symbols
 		}
 		s.elements = append(s.elements, t.Constant(v))
 	}
+
 	for _, text := range tensor.Texts {
 		f := &Formula{kind: formulaText, column: -1, text: func(string) string { return text }}
 		if digits, ok := strings.CutPrefix(text, markPrefix); ok {
@@ -237,6 +251,7 @@ func (t *frontTracer) symbolsOf(tensor *onnx.Tensor, marked []*Formula) *symbols
 		}
 		s.elements = append(s.elements, f)
 	}
+
 	t.work += len(s.elements)
 	return s
 }
@@ -248,6 +263,7 @@ func (t *frontTracer) gather(list *onnx.Tensor, indexes *symbols) *symbols {
 		slices.ContainsFunc(list.Values, invalid) {
 		return nil
 	}
+
 	if t.tables[list] == nil {
 		table := make([]float32, len(list.Values))
 		for i, v := range list.Values {
@@ -265,6 +281,7 @@ func (t *frontTracer) each(f func(x []*Formula) *Formula, in ...*symbols) *symbo
 	if shape == nil {
 		return nil
 	}
+
 	out := &symbols{shape: shape, elements: make([]*Formula, num.Width(shape))}
 	x := make([]*Formula, len(in))
 	for i := range out.elements {
@@ -272,10 +289,12 @@ func (t *frontTracer) each(f func(x []*Formula) *Formula, in ...*symbols) *symbo
 			x[k] = s.elements[broadcastIndex(i, shape, s.shape)]
 		}
 		t.work += len(in)
-		if out.elements[i] = f(x); out.elements[i] == nil || t.exhausted() {
+		out.elements[i] = f(x)
+		if out.elements[i] == nil || t.exhausted() {
 			return nil
 		}
 	}
+
 	return out
 }
 
@@ -295,7 +314,8 @@ func broadcastShape(in []*symbols) []int {
 			if n != 1 && *size != 1 && n != *size {
 				return nil
 			}
-			if *size = max(*size, n); num.Width(shape) > symbolsMax {
+			*size = max(*size, n)
+			if num.Width(shape) > symbolsMax {
 				return nil
 			}
 		}
@@ -305,11 +325,13 @@ func broadcastShape(in []*symbols) []int {
 
 // broadcastIndex returns which element of a smaller shape serves an element of the whole one.
 func broadcastIndex(at int, whole, small []int) int {
-	index, stride := 0, 1
+	index := 0
+	stride := 1
 	for i := 1; i <= len(small); i++ {
 		size := small[len(small)-i]
 		index += at % whole[len(whole)-i] % size * stride
-		at, stride = at/whole[len(whole)-i], stride*size
+		at = at / whole[len(whole)-i]
+		stride = stride * size
 	}
 	return index
 }
@@ -324,17 +346,20 @@ func (t *frontTracer) reduce(s *symbols, axes []int, f func(line []*Formula) *Fo
 		}
 		out.shape[(axis+len(s.shape))%len(s.shape)] = 1
 	}
+
 	lines := make([][]*Formula, num.Width(out.shape))
 	for i, element := range s.elements {
 		at := broadcastIndex(i, s.shape, out.shape)
 		lines[at] = append(lines[at], element)
 	}
+
 	for _, line := range lines {
 		if len(line) == 0 || t.exhausted() {
 			return nil
 		}
 		out.elements = append(out.elements, f(line))
 	}
+
 	return out
 }
 

@@ -17,6 +17,7 @@ func (t *frontTracer) onTexts(n *onnx.Node, in []*symbols) *symbols {
 			return nil
 		}
 	}
+
 	switch {
 	case n.Op == "OneHotEncoder" || n.Op == "LabelEncoder":
 		return t.encode(n, in[0])
@@ -41,6 +42,7 @@ func (t *frontTracer) onTexts(n *onnx.Node, in []*symbols) *symbols {
 			})
 		}, in...)
 	}
+
 	return nil
 }
 
@@ -69,7 +71,8 @@ func (t *frontTracer) categoriesOf(column int) []string {
 // tabulate returns the formula of a function of a column's category.
 func (t *frontTracer) tabulate(column int, f func(category string) float64) *Formula {
 	categories := t.categoriesOf(column)
-	otherwise, codes := f(categories[0]), make(map[string]float64)
+	otherwise := f(categories[0])
+	codes := make(map[string]float64)
 	for _, category := range categories[1:] {
 		if v := f(category); !num.Identical(v, otherwise) {
 			codes[category] = v
@@ -102,6 +105,7 @@ func (t *frontTracer) encode(n *onnx.Node, in *symbols) *symbols {
 	if keys == nil || (keys.Texts != nil) != in.texts() {
 		return nil
 	}
+
 	out := &symbols{shape: in.shape}
 	if n.Op == "OneHotEncoder" {
 		out.shape = append(slices.Clone(in.shape), len(keys.Texts)+len(keys.Values))
@@ -109,6 +113,7 @@ func (t *frontTracer) encode(n *onnx.Node, in *symbols) *symbols {
 	if num.Width(out.shape) > symbolsMax {
 		return nil
 	}
+
 	for _, x := range in.elements {
 		switch {
 		case t.exhausted():
@@ -121,6 +126,7 @@ func (t *frontTracer) encode(n *onnx.Node, in *symbols) *symbols {
 			out.elements = append(out.elements, t.encodeNumber(n, x)...)
 		}
 	}
+
 	return out
 }
 
@@ -130,11 +136,14 @@ func (t *frontTracer) encodeText(n *onnx.Node, x *Formula) []*Formula {
 	for i, key := range keys {
 		index[key] = i
 	}
+
 	t.work += len(keys)
 	if n.Op == "OneHotEncoder" {
 		return t.oneHot(n, x, index, len(keys))
 	}
-	values, otherwise := n.Tensor("values"), n.Tensor("default")
+
+	values := n.Tensor("values")
+	otherwise := n.Tensor("default")
 	if values.Texts != nil {
 		return []*Formula{t.tabulateText(x.column, func(category string) string {
 			if at, known := index[x.text(category)]; known {
@@ -143,6 +152,7 @@ func (t *frontTracer) encodeText(n *onnx.Node, x *Formula) []*Formula {
 			return otherwise.Texts[0]
 		})}
 	}
+
 	return []*Formula{t.tabulate(x.column, func(category string) float64 {
 		if at, known := index[x.text(category)]; known {
 			return values.Values[at]
@@ -158,6 +168,7 @@ func (t *frontTracer) oneHot(n *onnx.Node, x *Formula, index map[string]int, key
 	for i := range codes {
 		codes[i] = make(map[string]float64)
 	}
+
 	for _, category := range t.categoriesOf(x.column) {
 		if at, known := index[x.text(category)]; known {
 			codes[at][category] = 1
@@ -165,12 +176,15 @@ func (t *frontTracer) oneHot(n *onnx.Node, x *Formula, index map[string]int, key
 			codes[0][category] = math.Inf(1)
 		}
 	}
+
 	out := make([]*Formula, keys)
 	for i := range out {
-		if out[i] = t.coded(x.column, codes[i], 0); x.column < 0 {
+		out[i] = t.coded(x.column, codes[i], 0)
+		if x.column < 0 {
 			out[i] = t.Constant(codes[i][""])
 		}
 	}
+
 	return out
 }
 
@@ -179,6 +193,7 @@ func (t *frontTracer) encodeNumber(n *onnx.Node, x *Formula) []*Formula {
 	if n.Op == "OneHotEncoder" && x.op != recipe.OpTrunc {
 		x = t.apply(recipe.OpTrunc, x)
 	}
+
 	source := x
 	if x.op == recipe.OpTrunc {
 		source = x.operands[0]
@@ -186,13 +201,17 @@ func (t *frontTracer) encodeNumber(n *onnx.Node, x *Formula) []*Formula {
 	if source.kind == formulaColumn {
 		t.codes[source.column] = append(t.codes[source.column], keys...)
 	}
-	invalid, absent := t.Constant(math.Inf(1)), t.apply(recipe.OpMissing, x)
+
+	invalid := t.Constant(math.Inf(1))
+	absent := t.apply(recipe.OpMissing, x)
 	if n.Op == "LabelEncoder" {
 		otherwise := t.Constant(n.Tensor("default").Values[0])
 		if rejects(n) {
 			otherwise = invalid
 		}
-		known, without := otherwise, otherwise
+
+		known := otherwise
+		without := otherwise
 		for i, key := range keys {
 			if value := t.Constant(n.Tensor("values").Values[i]); math.IsNaN(key) {
 				without = value
@@ -200,15 +219,19 @@ func (t *frontTracer) encodeNumber(n *onnx.Node, x *Formula) []*Formula {
 				known = t.apply(recipe.OpIf, t.matches(n, x, key), value, known)
 			}
 		}
+
 		return []*Formula{t.apply(recipe.OpIf, absent, without, known)}
 	}
+
 	out := make([]*Formula, len(keys))
 	for i, key := range keys {
 		out[i] = t.matches(n, x, key)
 	}
+
 	if len(out) == 0 {
 		return nil
 	}
+
 	known := t.chain(recipe.OpMax)(out)
 	for i := range out {
 		if rejects(n) {
@@ -217,5 +240,6 @@ func (t *frontTracer) encodeNumber(n *onnx.Node, x *Formula) []*Formula {
 			out[i] = t.apply(recipe.OpIf, absent, t.Constant(0), out[i])
 		}
 	}
+
 	return out
 }

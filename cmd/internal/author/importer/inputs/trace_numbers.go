@@ -60,6 +60,7 @@ func (t *frontTracer) elementwise(n *onnx.Node) func(x []*Formula) *Formula {
 			}
 			return t.apply(recipe.OpDiv, x...)
 		}
+
 	case "Where":
 		return func(x []*Formula) *Formula { return t.apply(recipe.OpIf, x...) }
 	case "Xor":
@@ -75,7 +76,8 @@ func (t *frontTracer) elementwise(n *onnx.Node) func(x []*Formula) *Formula {
 
 // unary returns the function of a node with one input, or nil.
 func (t *frontTracer) unary(n *onnx.Node) func(x *Formula) *Formula {
-	zero, one := t.Constant(0), t.Constant(1)
+	zero := t.Constant(0)
+	one := t.Constant(1)
 	switch n.Op {
 	case "Abs", "Sqrt", "Log", "Exp", "Sin", "Cos", "Tanh", "Floor", "Ceil", "Round":
 		return func(x *Formula) *Formula { return t.apply(recipe.Operator(strings.ToLower(n.Op)), x) }
@@ -93,11 +95,13 @@ func (t *frontTracer) unary(n *onnx.Node) func(x *Formula) *Formula {
 		return func(x *Formula) *Formula {
 			return t.apply(recipe.OpSub, t.apply(recipe.OpLess, zero, x), t.apply(recipe.OpLess, x, zero))
 		}
+
 	case "Sigmoid":
 		return func(x *Formula) *Formula {
 			falling := t.apply(recipe.OpExp, t.apply(recipe.OpSub, zero, x))
 			return t.apply(recipe.OpDiv, one, t.apply(recipe.OpAdd, one, falling))
 		}
+
 	case "Cast":
 		switch onnx.Type(n.Int("to", int(onnx.Number))) {
 		case onnx.Whole:
@@ -107,6 +111,7 @@ func (t *frontTracer) unary(n *onnx.Node) func(x *Formula) *Formula {
 		default:
 		}
 	}
+
 	return nil
 }
 
@@ -123,12 +128,14 @@ func (t *frontTracer) compare(n *onnx.Node, a, b *Formula) *Formula {
 	if strings.HasPrefix(n.Op, "Greater") {
 		a, b = b, a
 	}
+
 	switch {
 	case n.Op == "Equal":
 		return t.apply(recipe.OpEqual, a, b)
 	case strings.HasSuffix(n.Op, "OrEqual"):
 		return t.apply(recipe.OpAtMost, a, b)
 	}
+
 	return t.apply(recipe.OpLess, a, b)
 }
 
@@ -144,7 +151,8 @@ func (t *frontTracer) matches(n *onnx.Node, x *Formula, v float64) *Formula {
 }
 
 func (t *frontTracer) impute(n *onnx.Node, in *symbols) *symbols {
-	values, gone := n.Floats("values"), n.Float("missing", math.NaN())
+	values := n.Floats("values")
+	gone := n.Float("missing", math.NaN())
 	fills := t.symbolsOf(&onnx.Tensor{Shape: []int{len(values)}, Values: values}, nil)
 	return t.each(func(x []*Formula) *Formula {
 		if x[0].kind == formulaColumn && num.Finite(gone) && x[1].finite() {
@@ -166,6 +174,7 @@ func (t *frontTracer) reduction(n *onnx.Node, in []*symbols) *symbols {
 			axes = append(axes, int(max(-symbolsMax, min(axis.number, symbolsMax))))
 		}
 	}
+
 	out := t.reduce(in[0], axes, func(line []*Formula) *Formula {
 		switch n.Op {
 		case "ReduceSum":
@@ -181,15 +190,18 @@ func (t *frontTracer) reduction(n *onnx.Node, in []*symbols) *symbols {
 		}
 		return t.extreme(n, line)
 	})
+
 	if out == nil || n.Int("keepdims", 1) == 1 {
 		return out
 	}
+
 	var shape []int
 	for axis, size := range out.shape {
 		if !slices.Contains(axes, axis) && !slices.Contains(axes, axis-len(out.shape)) {
 			shape = append(shape, size)
 		}
 	}
+
 	return &symbols{shape, out.elements}
 }
 
@@ -199,15 +211,20 @@ func (t *frontTracer) extreme(n *onnx.Node, line []*Formula) *Formula {
 	if n.Int("select_last_index", 0) == 1 {
 		beats = recipe.OpAtMost
 	}
-	best, index := line[0], t.Constant(0)
+
+	best := line[0]
+	index := t.Constant(0)
 	for i := 1; i < len(line) && !t.exhausted(); i++ {
-		better, keep := t.apply(beats, best, line[i]), recipe.OpMax
+		better := t.apply(beats, best, line[i])
+		keep := recipe.OpMax
 		if n.Op == "ArgMin" {
-			better, keep = t.apply(beats, line[i], best), recipe.OpMin
+			better = t.apply(beats, line[i], best)
+			keep = recipe.OpMin
 		}
 		index = t.apply(recipe.OpIf, better, t.Constant(float64(i)), index)
 		best = t.apply(keep, best, line[i])
 	}
+
 	return index
 }
 
@@ -217,10 +234,12 @@ func (t *frontTracer) normalise(n *onnx.Node, in *symbols) *symbols {
 	sizes := t.reduce(in, []int{n.Int("axis", -1)}, func(line []*Formula) *Formula {
 		terms := make([]*Formula, len(line))
 		for i, x := range line {
-			if terms[i] = t.apply(recipe.OpAbs, x); norm == recipe.NormL2 {
+			terms[i] = t.apply(recipe.OpAbs, x)
+			if norm == recipe.NormL2 {
 				terms[i] = t.apply(recipe.OpMul, x, x)
 			}
 		}
+
 		var size *Formula
 		switch norm {
 		case recipe.NormL1:
@@ -230,6 +249,7 @@ func (t *frontTracer) normalise(n *onnx.Node, in *symbols) *symbols {
 		default:
 			size = t.chain(recipe.OpMax)(terms)
 		}
+
 		return t.apply(recipe.OpIf, size, size, t.Constant(1))
 	})
 	return t.each(t.chain(recipe.OpDiv), in, sizes)

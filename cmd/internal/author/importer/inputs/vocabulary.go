@@ -123,6 +123,7 @@ func (c *Client) padCodes() error {
 					Try: "give --categories the codes of that column",
 				}
 			}
+
 			col.Codes = append(col.Codes, code)
 			col.vocabulary[show.Number(code)] = true
 		}

@@ -45,6 +45,7 @@ func (c *Client) findWords(m *onnx.Model) error {
 		if n.Op != "TfIdfVectorizer" {
 			continue
 		}
+
 		w := &Words{node: n}
 		if err := w.findTokenizer(m); err != nil {
 			return err
@@ -55,9 +56,11 @@ func (c *Client) findWords(m *onnx.Model) error {
 		if err := w.list(); err != nil {
 			return err
 		}
+
 		if err := w.matchVocabulary(); err != nil {
 			return err
 		}
+
 		w.repair()
 		c.Words = append(c.Words, w)
 	}
@@ -71,7 +74,8 @@ func (w *Words) findTokenizer(m *onnx.Model) (err error) {
 		switch action := n.Text("case_change_action", "NONE"); {
 		case n.Op == "Tokenizer" && w.tokenizer == nil:
 			w.tokenizer = n
-			if w.splitter, err = splitterOf(n); err != nil {
+			w.splitter, err = splitterOf(n)
+			if err != nil {
 				return err
 			}
 		case n.Op == "StringNormalizer" && w.tokenizer == nil && action != "UPPER":
@@ -86,12 +90,14 @@ func (w *Words) findTokenizer(m *onnx.Model) (err error) {
 			}
 		}
 	}
+
 	if w.tokenizer == nil {
 		return spec.Problem{
 			What: fmt.Sprintf("%s has no tokenizer", w.node.Name),
 			Try:  "export the vectorizer with its tokenizer",
 		}
 	}
+
 	w.splitter.lower = lower
 	return nil
 }
@@ -102,12 +108,14 @@ func (w *Words) findColumn(m *onnx.Model, c *Client) error {
 	if err != nil {
 		return err
 	}
+
 	if len(columns) != 1 || columns[0] < 0 {
 		return spec.Problem{
 			What: fmt.Sprintf("%s counts the words of several columns together", w.node.Name),
 			Try:  "use one vectorizer per column, in a ColumnTransformer",
 		}
 	}
+
 	col := &c.Columns[columns[0]]
 	if col.Text {
 		return spec.Problem{
@@ -115,6 +123,7 @@ func (w *Words) findColumn(m *onnx.Model, c *Client) error {
 			Try:  "use one vectorizer per column",
 		}
 	}
+
 	col.Values, col.Text, w.Column, w.field = nil, true, columns[0], col.Name
 	return nil
 }
@@ -122,14 +131,18 @@ func (w *Words) findColumn(m *onnx.Model, c *Client) error {
 // list sets the terms, in the order of their counts.
 func (w *Words) list() error {
 	n := w.node
-	pool, starts, places := n.Texts("pool_strings"), n.Ints("ngram_counts"), n.Ints("ngram_indexes")
+	pool := n.Texts("pool_strings")
+	starts := n.Ints("ngram_counts")
+	places := n.Ints("ngram_indexes")
 	if n.Text("mode", "TF") != "TF" || n.Int("max_skip_count", 0) != 0 || len(pool) == 0 {
 		return spec.Problem{
 			What: fmt.Sprintf("%s uses an unsupported counting mode", n.Name), Try: "count words one by one",
 		}
 	}
+
 	w.Terms = make([]string, len(places))
-	shortest, longest := n.Int("min_gram_length", 1), n.Int("max_gram_length", 1)
+	shortest := n.Int("min_gram_length", 1)
+	longest := n.Int("max_gram_length", 1)
 	next := 0
 	for i, start := range starts {
 		end := len(pool)
@@ -139,6 +152,7 @@ func (w *Words) list() error {
 		if start < 0 || end > len(pool) || start < end && (i+1 < shortest || i+1 > longest) {
 			return spec.Problem{What: fmt.Sprintf("%s has terms of an invalid length", n.Name)}
 		}
+
 		for at := start; at+i < end; at += i + 1 {
 			if next >= len(places) || places[next] < 0 || places[next] >= len(w.Terms) {
 				return spec.Problem{What: fmt.Sprintf("%s has terms without a valid output index", n.Name)}
@@ -147,6 +161,7 @@ func (w *Words) list() error {
 			next++
 		}
 	}
+
 	return nil
 }
 
@@ -163,12 +178,14 @@ func (w *Words) matchVocabulary() error {
 			Try: SmallerVocabulary,
 		}
 	}
+
 	if slices.ContainsFunc(w.Terms, func(term string) bool { return strings.Count(term, " ") >= 16 }) {
 		return spec.Problem{
 			What: fmt.Sprintf("the vocabulary of %q has terms of more than 16 words", w.field),
 			Try:  "use a smaller ngram_range",
 		}
 	}
+
 	term, unreachable := w.splitter.unreachable(w.Terms)
 	standard := splitter{kind: splitWords, lower: w.splitter.lower, least: 2}
 	other, unexplained := standard.unreachable(w.Terms)
@@ -189,19 +206,23 @@ func (w *Words) matchVocabulary() error {
 		}
 		return spec.Problem{
 			What: fmt.Sprintf("the vocabulary of %q has the term %.80q, which the file's tokenizer cannot "+
-				"produce, and scikit-learn's default one does not explain the vocabulary either", w.field, term),
+				"produce, and scikit-learn's default one does not explain the vocabulary either", w.field,
+				term),
 			Try: train,
 		}
 	}
+
 	for _, term := range w.Terms {
 		if !w.splitter.characters() && !norm.NFC.IsNormalString(term) {
 			return spec.Problem{
-				What: fmt.Sprintf("the vocabulary of %q has the term %+.80q, which cannot occur, since clients "+
-					"normalise text", w.field, term),
+				What: fmt.Sprintf(
+					"the vocabulary of %q has the term %+.80q, which cannot occur, since clients "+
+						"normalise text", w.field, term),
 				Try: train,
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -211,14 +232,17 @@ func (w *Words) repair() {
 	for _, n := range w.normalizers {
 		n.Bypass()
 	}
+
 	w.tokenizer.SetSplit(w.splitter.function())
 	if w.splitter.kind != splitWords {
 		return
 	}
+
 	terms := make([][]string, len(w.Terms))
 	for i, term := range w.Terms {
 		terms[i] = strings.Split(term, " ")
 	}
+
 	w.node.SetTerms(terms)
 }
 
@@ -254,9 +278,11 @@ func (w *Words) Slots() []Slot {
 			Kind: SlotTerm, Column: w.Column, Value: term, Shift: w.shift(), Of: i,
 		})
 	}
+
 	for i := 0; w.Hidden && i < len(w.Terms); i++ {
 		out = append(out, Slot{Kind: SlotSquare, Column: w.Column, Of: i})
 	}
+
 	return out
 }
 
@@ -268,6 +294,7 @@ func (w *Words) lines(field string, first int) []recipe.Line {
 	if w.stop != nil {
 		out = append(out, &recipe.Skip{Field: field, Words: w.stop})
 	}
+
 	terms := &recipe.Terms{To: to, Field: field, Terms: w.Terms}
 	out = append(out, terms)
 	if w.function == "" {
@@ -275,6 +302,7 @@ func (w *Words) lines(field string, first int) []recipe.Line {
 	} else {
 		out = append(out, &recipe.Each{At: to, Count: n, Function: w.function})
 	}
+
 	if shift := w.shift() - terms.Shift; shift != 0 {
 		out = append(out, &recipe.TimesElements{
 			At: to, Count: n, Numbers: []float64{math.Ldexp(1, -shift)},
@@ -283,9 +311,11 @@ func (w *Words) lines(field string, first int) []recipe.Line {
 	if w.Weights != nil && !w.Hidden {
 		out = append(out, &recipe.TimesElements{At: to, Count: n, Numbers: w.Weights})
 	}
+
 	if w.Norm != "" {
 		out = append(out, &recipe.Norm{At: to, Count: n, Norm: w.Norm})
 	}
+
 	if w.Hidden {
 		out = append(out, &recipe.Squares{
 			To: recipe.Place{Vector: VectorName, Slot: first + n}, Count: n, From: to,
@@ -296,13 +326,16 @@ func (w *Words) lines(field string, first int) []recipe.Line {
 
 // plain removes the weights from weighted counts, and normalises the result.
 func (w *Words) plain(counts []float64) []float64 {
-	out, sum := make([]float64, len(counts)), 0.0
+	out := make([]float64, len(counts))
+	sum := 0.0
 	for i, v := range counts {
 		out[i] = v / w.Weights[i]
 		sum += out[i] * out[i]
 	}
+
 	for i := range out {
 		out[i] /= max(math.Sqrt(sum), 0x1p-100)
 	}
+
 	return out
 }

@@ -75,12 +75,15 @@ func (j *Judge) Measure(all []Reply, places []int) Agreement {
 			answers, rows = append(answers, answer), append(rows, places[i])
 		}
 	}
+
 	a := Agreement{Share: 1, Rows: len(rows), agree: j.agree}
 	if len(rows) == 0 {
 		return a
 	}
+
 	for c, name := range j.Answered() {
-		errs, want := make([]float64, len(rows)), j.values(c, rows)
+		errs := make([]float64, len(rows))
+		want := j.values(c, rows)
 		for i, answer := range answers {
 			errs[i] = num.Distance(answer.Numbers[c], want[i])
 		}
@@ -89,12 +92,15 @@ func (j *Judge) Measure(all []Reply, places []int) Agreement {
 			a.Share = min(a.Share, explained(errs, want))
 		}
 	}
+
 	if j.Labels == nil {
 		return a
 	}
+
 	for _, label := range j.Labels {
 		a.labels = append(a.labels, tally{label: label})
 	}
+
 	for i, at := range rows {
 		t := &a.labels[j.Label[at]]
 		t.rows++
@@ -103,6 +109,7 @@ func (j *Judge) Measure(all []Reply, places []int) Agreement {
 			a.Differ++
 		}
 	}
+
 	a.Share = 1 - float64(a.Differ)/float64(a.Rows)
 	return a
 }
@@ -124,16 +131,19 @@ func Summarise(name string, errs []float64, limit float64) NumberError {
 		Name: name, Typical: sorted[n/2], P95: sorted[n-1-int(overMax*float64(n))],
 		Largest: sorted[n-1], Limit: limit,
 	}
+
 	for _, v := range sorted {
 		e.Over += num.Bit(v > limit)
 	}
+
 	return e
 }
 
 // explained returns the coefficient of determination, R2, of predictions of want that have the
 // given errors. It is 1 if want is constant.
 func explained(errs, want []float64) float64 {
-	total, squares := num.Variance(want), 0.0
+	total := num.Variance(want)
+	squares := 0.0
 	if !(total > 0 && total < math.Inf(1)) {
 		return 1
 	}

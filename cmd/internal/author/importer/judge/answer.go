@@ -47,6 +47,7 @@ func (j *Judge) AnswerLines() []recipe.Line {
 	if j.Named() {
 		out = append(out, &recipe.Numbers{Names: j.Labels})
 	}
+
 	if t, ok := e.Threshold(); ok {
 		return append(out, e.ThresholdLines(t, j.Labels)...)
 	}
@@ -56,6 +57,7 @@ func (j *Judge) AnswerLines() []recipe.Line {
 	if e.Least {
 		out = append(out, &recipe.Form{Form: recipe.Minus})
 	}
+
 	out = append(out, &recipe.Labels{Labels: j.Labels})
 	if e.Shares() && !e.Alone {
 		out = append(out, &recipe.Confidence{})

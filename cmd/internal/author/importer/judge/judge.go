@@ -65,7 +65,8 @@ func New(v *split.View, t *inputs.Table, o spec.Options) (*Judge, error) {
 	}
 	j.Reference = file
 	if len(t.Originals) > 0 {
-		if j.Reference, err = j.referToColumns(t, file); err != nil {
+		j.Reference, err = j.referToColumns(t, file)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -145,7 +146,8 @@ func (j *Judge) dropGuessedTruth(v *split.View, t *inputs.Table, named []string)
 	j.Notes = append(j.Notes,
 		"the model is a clustering, so "+show.List(t.Labels)+" is not compared with "+
 			"its answers; name a column of expected clusters with --label")
-	t.Ignored, t.Labels = append(t.Ignored, t.Labels...), nil
+	t.Ignored = append(t.Ignored, t.Labels...)
+	t.Labels = nil
 }
 
 // LostGaps describes the models for which [split.View.LostGaps] is true.
@@ -159,6 +161,7 @@ func (j *Judge) faithful(file Reference, gaps bool) error {
 	if !a.Missed() {
 		return nil
 	}
+
 	err := a.Refusal(1)
 	err.What = "the file does not answer as the trained model does: " + err.What
 	err.Try = []string{"check the order and the units of the columns, or export the model again"}
@@ -169,6 +172,7 @@ func (j *Judge) faithful(file Reference, gaps bool) error {
 	if a.Share < AnotherModel {
 		return spec.Problem{What: err.What, Try: err.Try[0]}
 	}
+
 	return err
 }
 
@@ -178,11 +182,13 @@ const AnotherModel = 0.8
 
 // name decides whether the Brain answers labels or numbers, and names them.
 func (j *Judge) name(v *split.View, t *inputs.Table, given []string) error {
-	a, truth := graph.AnswerOf(v.Model), t.TruthColumn()
+	a := graph.AnswerOf(v.Model)
+	truth := t.TruthColumn()
 	own := j.Ending.Classes
 	if own == nil {
 		own = a.Names
 	}
+
 	if len(given) > 0 && own != nil && !slices.Equal(own, given) && !integers(own) {
 		return spec.Problem{
 			What: "--labels differs in order or names from the model's own classes, which are " +
@@ -190,24 +196,30 @@ func (j *Judge) name(v *split.View, t *inputs.Table, given []string) error {
 			Try: "omit --labels",
 		}
 	}
+
 	classes := len(j.Ending.Numbers(graph.GridOf(v.Values[j.Ending.Scores]).Row(0)))
 	if own == nil && len(given) == 0 && (v.Numeric || !classifies(truth, classes, v.File.Numbers)) {
 		return j.nameNumbers(a, t, v.File.Numbers.Cols)
 	}
+
 	if classes == 1 {
 		var both recipe.Line = &recipe.Form{Form: recipe.Margin}
 		if Probabilities(v.File.Numbers) {
 			both = &recipe.Average{Classes: 1}
 		}
-		j.Ending.Steps, classes = append(slices.Clone(j.Ending.Steps), both), 2
+		j.Ending.Steps = append(slices.Clone(j.Ending.Steps), both)
+		classes = 2
 	}
-	switch j.Labels = own; {
+
+	j.Labels = own
+	switch {
 	case len(given) > 0:
 		j.Labels = given
 	case own == nil || standFor(truth, own):
 		j.Labels = sortedLabels(truth)
 		j.guessedOrder = true
 	}
+
 	if len(j.Labels) != classes || len(num.Distinct(j.Labels)) != classes {
 		return spec.Problem{
 			What: fmt.Sprintf("the model has %d classes, but the labels are %s",
@@ -219,6 +231,7 @@ func (j *Judge) name(v *split.View, t *inputs.Table, given []string) error {
 		j.Notes = append(j.Notes, "the Brain answers the label alone, because the file has no "+
 			"probabilities that a client could compute from the scores")
 	}
+
 	return nil
 }
 
@@ -236,6 +249,7 @@ func (j *Judge) nameNumbers(a graph.Answer, t *inputs.Table, n int) error {
 	if e := &j.Ending; n == 1 && e.EndsIn(recipe.Sigmoid) { // There is no first class.
 		e.Steps = slices.Concat(e.Steps[:len(e.Steps)-1], split.Forms(recipe.Sigmoids))
 	}
+
 	switch {
 	case len(t.Labels) == n:
 		j.Numbers = slices.Clone(t.Labels)
@@ -251,6 +265,7 @@ func (j *Judge) nameNumbers(a graph.Answer, t *inputs.Table, n int) error {
 			j.Numbers = append(j.Numbers, fmt.Sprintf("%s %d", a.Numbers, i+1))
 		}
 	}
+
 	return nil
 }
 
@@ -262,24 +277,30 @@ func (j *Judge) findTruth(t *inputs.Table) (err error) {
 		}
 		return err
 	}
+
 	texts := t.TruthColumn()
 	for _, text := range texts {
 		j.truth = append(j.truth, inputs.FindLabel(text, j.Labels))
 	}
+
 	if texts == nil || slices.Max(j.truth) >= 0 {
 		return nil
 	}
+
 	for i, text := range texts { // The table may number the classes that --labels names.
 		j.truth[i] = j.findClass(text)
 	}
+
 	if slices.Max(j.truth) >= 0 {
 		return nil
 	}
+
 	p := spec.Problem{
 		What: fmt.Sprintf("column %q contains %s, but the model predicts %s",
 			t.Labels[0], show.List(num.Distinct(texts)), show.List(j.Labels)),
 		Try: "write the correct labels as the model does, or name their column with --label",
 	}
+
 	if integers(j.Labels) && len(num.Distinct(texts)) <= len(j.Labels) {
 		p.Try = "name the classes that these numbers stand for with --labels"
 	}
@@ -318,14 +339,18 @@ func classifies(truth []string, classes int, numbers num.Grid) bool {
 	if len(names) == 0 {
 		return false
 	}
-	want, errs := make([]float64, len(truth)), make([]float64, len(truth))
+
+	want := make([]float64, len(truth))
+	errs := make([]float64, len(truth))
 	for i, text := range truth {
 		var err error
-		if want[i], err = inputs.ParseNumber(text); err != nil {
+		want[i], err = inputs.ParseNumber(text)
+		if err != nil {
 			return classes > 1 || len(names) == 2
 		}
 		errs[i] = numbers.Row(i)[0] - want[i]
 	}
+
 	if classes > 1 {
 		return len(names) <= classes
 	}

@@ -87,6 +87,7 @@ func (a Agreement) Refusal(margin float64) *LimitError {
 		what = append(what, a.lostLabels())
 		e.Agree = new(math.Floor((1-a.loss())*1000) / 1000)
 	}
+
 	if a.NumberExcess() > margin {
 		worst := slices.MaxFunc(a.Numbers, func(m, n NumberError) int {
 			return cmp.Compare(ratio(m.P95, m.Limit), ratio(n.P95, n.Limit))
@@ -95,12 +96,14 @@ func (a Agreement) Refusal(margin float64) *LimitError {
 		if worst.P95 <= worst.Limit {
 			relation = "which leaves no margin to the limit of"
 		}
+
 		what = append(what, fmt.Sprintf("the number %q is off by %s or more in 5 %% of %d rows, %s %s",
 			worst.Name, show.Brief(worst.P95), a.Rows, relation, show.Number(worst.Limit)))
 		for _, n := range a.Numbers {
 			e.MaxError = max(e.MaxError, num.RoundUp(n.P95/NumberMargin))
 		}
 	}
+
 	e.What = strings.Join(what, "; ")
 	return e
 }

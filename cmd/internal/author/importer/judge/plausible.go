@@ -27,6 +27,7 @@ func (j *Judge) Quality(answers []Reply, rows []int) *float64 {
 	if j.right.Values == nil {
 		return nil
 	}
+
 	worst := 1.0
 	for c := range j.right.Cols {
 		var errs, want []float64
@@ -38,6 +39,7 @@ func (j *Judge) Quality(answers []Reply, rows []int) *float64 {
 		}
 		worst = min(worst, explained(errs, want))
 	}
+
 	return &worst
 }
 
@@ -89,6 +91,7 @@ func (j *Judge) plausible(t *inputs.Table, o spec.Options) error {
 	if q == nil || j.Labels == nil && *q >= 0 {
 		return nil
 	}
+
 	anyway := "; to import the model without this check, pass --ignore " + show.Commas(t.Labels)
 	if j.Labels != nil && len(o.Labels) == 0 && !slices.Equal(j.Labels, j.Ending.Classes) {
 		anyway += " --labels " + show.Commas(j.Labels)
@@ -96,6 +99,7 @@ func (j *Judge) plausible(t *inputs.Table, o spec.Options) error {
 	if len(o.Label) > 0 {
 		anyway += " and omit --label"
 	}
+
 	if j.Labels == nil {
 		what := "the model is less accurate than the mean of the targets in " + show.List(t.Labels)
 		if len(o.Label) == 0 { // The guessed targets may be a feature, which must not be ignored.
@@ -107,27 +111,33 @@ func (j *Judge) plausible(t *inputs.Table, o spec.Options) error {
 		j.Warnings = append(j.Warnings, what+"; "+checkOrder)
 		return nil
 	}
-	count, right := make([]int, len(j.Labels)), make([]int, len(j.Labels))
+
+	count := make([]int, len(j.Labels))
+	right := make([]int, len(j.Labels))
 	for i, at := range j.truth {
 		if at >= 0 {
 			count[at]++
 			right[at] += num.Bit(j.Label[i] == at)
 		}
 	}
+
 	recalls := 0.0 // Guessing gives a sum of 1.
 	for i, n := range count {
 		recalls += float64(right[i]) / float64(max(1, n))
 	}
+
 	top := slices.Index(count, slices.Max(count))
 	usual := float64(count[top]) / float64(len(rows))
 	if *q > usual || recalls >= chanceRecall || usual >= dominant && j.ranking(top) >= rankingMin {
 		return nil
 	}
+
 	try := checkOrder
 	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.Ending.Classes) {
 		try = fmt.Sprintf("if that is the order of its classes, pass --labels %s, with which the "+
 			"accuracy is %.1f %%", show.Commas(names), 100*share)
 	}
+
 	return spec.Problem{
 		What: fmt.Sprintf("the model has an accuracy of %.1f %% on the rows, no better than always "+
 			"predicting %s (%.1f %%)", 100**q, j.Labels[top], 100*usual),
@@ -196,14 +206,19 @@ func (j *Judge) ranking(class int) float64 {
 	slices.SortFunc(rows, func(a, b int) int { return cmp.Compare(merit(a), merit(b)) })
 	var own, others, wins float64
 	for len(rows) > 0 {
-		tied, tiedOwn := 0, 0.0
+		tied := 0
+		tiedOwn := 0.0
 		for ; tied < len(rows) && merit(rows[tied]) == merit(rows[0]); tied++ {
 			tiedOwn += float64(num.Bit(j.truth[rows[tied]] == class))
 		}
+
 		tiedOthers := float64(tied) - tiedOwn
 		wins += tiedOwn * (others + tiedOthers/2)
-		own, others, rows = own+tiedOwn, others+tiedOthers, rows[tied:]
+		own = own + tiedOwn
+		others = others + tiedOthers
+		rows = rows[tied:]
 	}
+
 	if others == 0 {
 		return 1
 	}
@@ -212,19 +227,26 @@ func (j *Judge) ranking(class int) float64 {
 
 // correlation returns the smallest correlation between a number of a regression and its target.
 func (j *Judge) correlation() float64 {
-	rows, least := num.Sequence(j.right.Rows), 1.0
+	rows := num.Sequence(j.right.Rows)
+	least := 1.0
 	for c := range j.right.Cols {
-		have, want, sums := j.values(c, rows), make([]float64, len(rows)), make([]float64, len(rows))
+		have := j.values(c, rows)
+		want := make([]float64, len(rows))
+		sums := make([]float64, len(rows))
 		for i := range rows {
 			want[i] = j.right.Row(i)[c]
 			sums[i] = have[i] + want[i]
 		}
-		a, b := num.Variance(have), num.Variance(want)
+
+		a := num.Variance(have)
+		b := num.Variance(want)
 		if a == 0 || b == 0 {
 			return 0
 		}
+
 		least = min(least, (num.Variance(sums)-a-b)/(2*math.Sqrt(a*b)))
 	}
+
 	return least
 }
 
@@ -238,11 +260,13 @@ func (j *Judge) likely() (names []string, share float64) {
 				count[t]++
 			}
 		}
+
 		best := slices.Max(count)
 		name := j.Labels[slices.Index(count, best)]
 		if slices.Contains(names, name) {
 			return nil, 0
 		}
+
 		names, share = append(names, name), share+float64(best)/float64(len(j.truth))
 	}
 	return names, share

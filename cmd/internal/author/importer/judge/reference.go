@@ -32,6 +32,7 @@ func (j *Judge) referToFile(file split.Outputs) (Reference, error) {
 	if j.Ending.Alone {
 		r.Original = num.NewGrid(file.Numbers.Rows, len(j.Labels))
 	}
+
 	for i := range r.Original.Rows {
 		numbers := r.Original.Row(i)
 		at := j.Ending.Best(numbers)
@@ -43,17 +44,21 @@ func (j *Judge) referToFile(file split.Outputs) (Reference, error) {
 					Try:  "export the model with its scores or probabilities as the only output",
 				}
 			}
+
 			// Rounding decides a tie in the file, but not in the library that trained the model.
 			top := j.Ending.Merit(numbers, at)
 			if j.Ending.Alone || math.Abs(j.Ending.Merit(numbers, own)-top) > split.Tie*math.Abs(top) {
 				at = own
 			}
 		}
+
 		if j.Ending.Alone {
 			numbers[at] = 1
 		}
+
 		r.Label = append(r.Label, at)
 	}
+
 	return r, nil
 }
 
@@ -62,21 +67,25 @@ func (j *Judge) bothClasses(numbers num.Grid) num.Grid {
 	if len(j.Labels) != 2 || numbers.Cols != 1 {
 		return numbers
 	}
+
 	sum := 1.0
 	if j.Ending.EndsIn(recipe.Margin) {
 		sum = 0
 	}
+
 	both := num.NewGrid(numbers.Rows, 2)
 	for i, v := range numbers.Values {
 		both.Values[2*i], both.Values[2*i+1] = sum-v, v
 	}
+
 	return both
 }
 
 // referToColumns returns the reference in the columns of [spec.Options.Original]. If they have only
 // the label, the numbers remain those of the file.
 func (j *Judge) referToColumns(t *inputs.Table, file Reference) (Reference, error) {
-	r, names := Reference{Original: file.Original}, t.Originals
+	r := Reference{Original: file.Original}
+	names := t.Originals
 	complete := func(n int) bool { return n == file.Original.Cols || n == 1 && len(j.Labels) == 2 }
 	first := 0
 	if j.Labels != nil && (len(names) == 1 || complete(len(names)-1)) {
@@ -93,9 +102,11 @@ func (j *Judge) referToColumns(t *inputs.Table, file Reference) (Reference, erro
 			}
 		}
 	}
+
 	if first == 1 && (len(names) == 1 || j.Ending.Alone) {
 		return r, nil
 	}
+
 	if !complete(len(names)-first) || j.Ending.Alone {
 		return r, spec.Problem{
 			What: fmt.Sprintf("--original names %s, but the model answers %s",
@@ -104,14 +115,17 @@ func (j *Judge) referToColumns(t *inputs.Table, file Reference) (Reference, erro
 			Try: "name the column of its label, if it has one, and then all its numbers or none",
 		}
 	}
+
 	numbers, err := t.NumbersIn(t.Original, names, first)
-	r.Original, r.Trained = j.bothClasses(numbers), true
+	r.Original = j.bothClasses(numbers)
+	r.Trained = true
 	if first == 0 && j.Labels != nil {
 		r.Label = nil
 		for i := range r.Original.Rows {
 			r.Label = append(r.Label, j.Ending.Best(r.Original.Row(i)))
 		}
 	}
+
 	return r, err
 }
 

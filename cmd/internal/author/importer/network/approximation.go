@@ -46,10 +46,12 @@ func (e *examples) approximate(
 	ctx context.Context, degrees []int,
 ) (*approximation, []map[string]num.Grid, error) {
 	a := &approximation{examples: e, degrees: degrees}
-	atoms, spans := make([]map[string]num.Grid, len(e.batches)), maps.Clone(e.spans)
+	atoms := make([]map[string]num.Grid, len(e.batches))
+	spans := maps.Clone(e.spans)
 	for b := range atoms {
 		atoms[b] = maps.Clone(e.batches[b].atoms)
 	}
+
 	for _, l := range e.layers {
 		l.arguments = num.CloneAffines(l.arguments)
 		own := approximateLayer{layer: l}
@@ -64,6 +66,7 @@ func (e *examples) approximate(
 			_, spread := num.Moments(z[k])
 			own.spreads = append(own.spreads, spread)
 		}
+
 		switch l.Kind {
 		case graph.StepCurve:
 			if err := own.fitCurve(ctx, e, z[0], degrees[0], spans); err != nil {
@@ -74,7 +77,8 @@ func (e *examples) approximate(
 				atoms[b][l.Out] = own.curve.of(g)
 			}
 		case graph.StepProduct:
-			if own.reaches = [][]float64{reaches(z[0]), reaches(z[1])}; e.domain != nil {
+			own.reaches = [][]float64{reaches(z[0]), reaches(z[1])}
+			if e.domain != nil {
 				own.boundProduct(e.domain, spans)
 			}
 			for b, g := range z[0] {
@@ -83,8 +87,10 @@ func (e *examples) approximate(
 		case graph.StepScores:
 			a.quality = e.assess(z[0])
 		}
+
 		a.layers = append(a.layers, own)
 	}
+
 	return a, atoms, nil
 }
 
@@ -97,6 +103,7 @@ func (l *approximateLayer) fitCurve(
 	if e.domain != nil {
 		arguments = e.domain.of(l.arguments[0], spans)
 	}
+
 	l.curve, err = fitPolynomials(ctx, &l.layer, e, z, degree, arguments)
 	if err != nil || e.domain == nil {
 		return err
@@ -104,13 +111,15 @@ func (l *approximateLayer) fitCurve(
 	if l.activation.square == 0 {
 		l.curve.raiseLeading()
 	}
+
 	spans[l.Out] = l.curve.images(arguments)
 	return nil
 }
 
 // boundProduct sets the reaches of a sealed product from the spans of the atoms, and adds its own.
 func (l *approximateLayer) boundProduct(d *domain, spans map[string][]span) {
-	left, right := d.of(l.arguments[0], spans), d.of(l.arguments[1], spans)
+	left := d.of(l.arguments[0], spans)
+	right := d.of(l.arguments[1], spans)
 	for i := range left {
 		l.reaches[0][i], l.reaches[1][i] = max(left[i].reach(), 0x1p-20), max(right[i].reach(), 0x1p-20)
 		left[i] = left[i].times(right[i])
@@ -131,17 +140,20 @@ func reaches(values []num.Grid) []float64 {
 // assess compares the last layer's values for each batch with the model's scores. It overwrites
 // the values.
 func (e *examples) assess(values []num.Grid) (q quality) {
-	off, rows := 0.0, 0
+	off := 0.0
+	rows := 0
 	for i, b := range e.batches {
 		q.largest = max(q.largest, num.MaxAbs(values[i].Values))
 		values[i].DivideRows(b.atoms[factorAtom])
 		loss, _ := e.goal.gradient(values[i], b.scores)
-		q.loss, rows = q.loss+loss, rows+b.scores.Rows
+		q.loss = q.loss + loss
+		rows = rows + b.scores.Rows
 		for at, want := range b.scores.Values {
 			off += float64((values[i].Values[at] - want) * (values[i].Values[at] - want))
 		}
 		values[i] = b.scores
 	}
+
 	_, spread := num.Moments(values)
 	q.loss /= float64(rows)
 	q.relative = math.Sqrt(off / float64(rows) / (num.Dot(spread, spread) + 0x1p-100))
@@ -173,6 +185,7 @@ func (a *approximation) settle(ctx context.Context) error {
 			l.curve.raiseLeading()
 		}
 	}
+
 	var values []num.Grid
 	for _, b := range a.examples.batches {
 		if err := ctx.Err(); err != nil {
@@ -181,6 +194,7 @@ func (a *approximation) settle(ctx context.Context) error {
 		_, z := a.forward(b)
 		values = append(values, z[len(z)-1][0])
 	}
+
 	a.quality = a.examples.assess(values)
 	return nil
 }
@@ -203,6 +217,7 @@ func (a *approximation) finish(n *network) *fitted {
 				}
 			}
 		}
+
 		out := fittedLayer{kind: l.Kind, out: l.Out}
 		switch l.Kind {
 		case graph.StepCurve:
@@ -218,8 +233,10 @@ func (a *approximation) finish(n *network) *fitted {
 		case graph.StepScores:
 			out.arguments = []num.Affine{u.node(arguments[0], []float64{f.gain})}
 		}
+
 		f.layers = append(f.layers, out)
 	}
+
 	return f
 }
 
@@ -237,11 +254,16 @@ func (u units) node(a num.Affine, by []float64) num.Affine {
 // curve fills in a layer that applies the polynomials to the argument. The intervals move into the
 // argument's matrices, and the leading and constant coefficients into those of later layers.
 func (u units) curve(out *fittedLayer, argument num.Affine, p *polynomials) {
-	n, degree := len(argument.Offset), p.series.Cols-1
-	by, size, shift := make([]float64, n), make([]float64, n), make([]float64, n)
-	if out.series = p.shared; p.shared == nil {
+	n := len(argument.Offset)
+	degree := p.series.Cols - 1
+	by := make([]float64, n)
+	size := make([]float64, n)
+	shift := make([]float64, n)
+	out.series = p.shared
+	if p.shared == nil {
 		out.table = num.NewGrid(degree-1, n)
 	}
+
 	for j := range n {
 		v, c := p.intervals[j/p.each], p.series.Row(j/p.each)
 		argument.Offset[j] -= v.middle
@@ -249,11 +271,13 @@ func (u units) curve(out *fittedLayer, argument num.Affine, p *polynomials) {
 			by[j], size[j] = v.half, p.sizes[j/p.each]
 			continue
 		}
+
 		by[j], size[j], shift[j] = v.half/fhe.CurveBound, c[degree]/2, c[0]
 		for k := 1; k < degree && c[degree] != 0; k++ {
 			out.table.Row(k - 1)[j] = c[k] / c[degree]
 		}
 	}
+
 	out.arguments = []num.Affine{u.node(argument, by)}
 	u.size[out.out], u.shift[out.out] = size, shift
 }

@@ -43,14 +43,17 @@ func classify(f func(x []float64) ([]float64, error)) (activation, error) {
 		}
 		return y, err
 	}
+
 	// The large points tell ReLU from a clipped ReLU.
 	x := []float64{-1, 1, -0x1p12, -4, -0x1p-3, 0x1p-3, 4, 0x1p12}
 	y, err := at(x)
 	if err != nil {
 		return activation{}, err
 	}
+
 	for power := 1; power <= 2; power++ {
-		b, holds := homogeneous(power, y[0], y[1]), true
+		b := homogeneous(power, y[0], y[1])
+		holds := true
 		want, _ := b.at(x)
 		for i := range want {
 			holds = holds && want[i] == y[i] && num.Finite(y[i])
@@ -59,6 +62,7 @@ func classify(f func(x []float64) ([]float64, error)) (activation, error) {
 			return b, nil
 		}
 	}
+
 	return activation{at: at}, nil
 }
 
@@ -67,7 +71,8 @@ func homogeneous(power int, left, right float64) activation {
 	b := activation{power: power, at: func(x []float64) ([]float64, error) {
 		y := make([]float64, len(x))
 		for i, v := range x {
-			if y[i] = right * v; v < 0 {
+			y[i] = right * v
+			if v < 0 {
 				y[i] = -left * v
 			}
 			if power == 2 {
@@ -106,7 +111,9 @@ type sampled struct{ x, y, weight []float64 }
 // Cholesky factor of the normal equations.
 func (s sampled) fit(degree int) ([]float64, triangle) {
 	n := degree + 1
-	gram, c, t := num.NewGrid(n, n), make([]float64, n), make([]float64, n)
+	gram := num.NewGrid(n, n)
+	c := make([]float64, n)
+	t := make([]float64, n)
 	for at, x := range s.x {
 		chebyshev(t, x)
 		for i := range n {
@@ -115,6 +122,7 @@ func (s sampled) fit(degree int) ([]float64, triangle) {
 			c[i] += float64(w * s.y[at])
 		}
 	}
+
 	r := cholesky(gram)
 	r.solveTransposed(c)
 	r.solve(c)
@@ -131,7 +139,8 @@ func chebyshev(t []float64, x float64) {
 
 // series evaluates a Chebyshev series on [-1, 1].
 func series(c []float64, x float64) float64 {
-	b1, b2 := 0.0, 0.0
+	b1 := 0.0
+	b2 := 0.0
 	for i := len(c) - 1; i >= 1; i-- {
 		b1, b2 = float64(2*x*b1)+(c[i]-b2), b1
 	}

@@ -50,23 +50,28 @@ func Bootstrapped(
 			Try:  "omit --bootstrap",
 		}
 	}
+
 	params, failed := fhe.ParamsByName(cmp.Or(o.Params, spec.BootstrapParams))
 	job, err := draft.NewJob(v, t, o)
 	if err = cmp.Or(failed, err, t.Client.Readable()); err != nil {
 		return nil, err
 	}
+
 	o.Progress("reading the weights")
 	layers, err := unrollLayers(ctx, v, t.Client, params.Slots())
 	if err != nil {
 		return nil, err
 	}
+
 	var terms int64
 	for _, l := range layers {
 		terms += int64(l.Terms())
 	}
+
 	if terms*inputs.RowsMin > budget.products {
 		return nil, ErrBudget
 	}
+
 	o.Progress("arranging the layers")
 	numbers := !slices.ContainsFunc(t.Client.Slots, func(s inputs.Slot) bool {
 		return s.Kind != inputs.SlotNumber
@@ -75,12 +80,14 @@ func Bootstrapped(
 	if err != nil {
 		return nil, err
 	}
+
 	n := newDeepNetwork(layers, layouts)
 	rows := int(min(budget.values/int64(n.units()), budget.products/terms))
 	x := t.Client.Vectors(t.Rows).Select(job.Known).Sample(max(inputs.RowsMin, rows))
 	if err := n.calibrate(ctx, x, o.Degree, o.Progress); err != nil {
 		return nil, err
 	}
+
 	job.Judge.Warnings = append(job.Judge.Warnings, n.warnings()...)
 	n.placeBounds()
 	o.Progress("compiling for " + params.Name())
@@ -91,6 +98,7 @@ func Bootstrapped(
 	if err != nil {
 		return nil, err
 	}
+
 	o.Progress("simulating the noise of encryption")
 	d.Report.Costs.HonestBits, err = n.precision(ctx, x.Sample(inputs.RowsMin))
 	return d, err
@@ -105,23 +113,28 @@ func (s *search) deepDraft(
 	if err := w.deepNetwork(n); err != nil {
 		return nil, err
 	}
+
 	// The manifest and the client's lines depend only on the number and the size of the scores.
 	f := &fitted{
 		layers: []fittedLayer{{arguments: []num.Affine{{Offset: make([]float64, scores.Len())}}}},
 		gain:   scores.result.scale[0], limit: draft.ScoreSize,
 	}
+
 	for _, l := range n.layers {
 		if l.series != nil {
 			f.degrees = append(f.degrees, len(l.series)-1)
 		}
 	}
+
 	d := s.files(t, f, w, false)
-	d.Manifest.Params, d.Manifest.CheckedBy = params.Name(), abi.CheckRerun
+	d.Manifest.Params = params.Name()
+	d.Manifest.CheckedBy = abi.CheckRerun
 	for _, line := range d.Recipe.Encode {
 		if l, ok := line.(*recipe.Number); ok {
 			l.To.Slot = input.layout.Slots[l.To.Slot]
 		}
 	}
+
 	costs, err := s.deepCosts(d)
 	d.Report = s.NewReport(s.describe(f, offsetBits), costs)
 	d.Report.Kind = show.Count(len(f.degrees), "layer") + " with curves"
@@ -135,17 +148,20 @@ func (s *search) deepCosts(d *draft.Draft) (spec.Costs, error) {
 	if err == nil {
 		plan, err = squeeze.Preview(p, blob, options)
 	}
+
 	if err != nil {
 		return spec.Costs{}, spec.Problem{
 			What: fmt.Sprintf("the model does not fit %s: %v", d.Manifest.Params, err), Try: smallerNetwork,
 		}
 	}
+
 	count := squeeze.Count(plan)
 	c := spec.Costs{
 		Params: d.Manifest.Params, Levels: count.Depth, Bootstraps: count.Bootstraps,
 		Steps: count.Work / squeeze.StepWork, KeyBytes: squeeze.SharedKeys(plan).Bytes(plan.Params),
 		UploadBytes: count.InputBytes, DownloadBytes: count.OutputBytes, NodeBytes: planmem.Run(plan),
 	}
+
 	if s.Options.Price != nil {
 		err = s.Options.Price(&fhe.Compiled{Plan: plan}, &c)
 	}

@@ -25,10 +25,12 @@ const levelsBetweenBounds = fhe.BootstrapCeiling - fhe.BootstrapFloor
 func (n *deepNetwork) depthGraph() (g depthGraph) {
 	results := make(map[*deepLayer]int)
 	for _, l := range n.layers {
-		result, levels := depthNode{deepVector: &l.result}, len(l.arguments)-1
+		result := depthNode{deepVector: &l.result}
+		levels := len(l.arguments) - 1
 		if l.series != nil {
 			levels = chebyshevDepth(len(l.series) - 1)
 		}
+
 		for _, a := range l.arguments {
 			node := depthNode{deepVector: &a.deepVector}
 			for _, source := range a.sources {
@@ -36,6 +38,7 @@ func (n *deepNetwork) depthGraph() (g depthGraph) {
 			}
 			result.operands, g = append(result.operands, depthEdge{len(g), levels}), append(g, node)
 		}
+
 		results[l], g = len(g), append(g, result)
 	}
 	return g
@@ -75,14 +78,17 @@ func (n *deepNetwork) placeBounds() {
 		}).from
 	}
 	for end := g.overflow(0); end < len(g); end = g.overflow(0) {
-		best, farthest := 0, 0
+		best := 0
+		farthest := 0
 		for i := deepest(end); i > 0 && !g[i].bounded; i = deepest(i) {
 			g[i].bounded = true
 			if reach := g.overflow(i); reach > farthest {
-				best, farthest = i, reach
+				best = i
+				farthest = reach
 			}
 			g[i].bounded = false
 		}
+
 		g[best].bounded = true
 	}
 }

@@ -50,20 +50,26 @@ func (n *deepNetwork) calibrate(
 			a.scale = l.uniform(unitFor(reach))
 			a.setLimit(arguments[i])
 		}
-		switch g = arguments[0]; {
+
+		g = arguments[0]
+		switch {
 		case l.lastUser == nil:
 			l.result.scale = l.uniform(gainFor(boundMargin * num.MaxAbs(g.Values)))
-			l.arguments[0].scale, l.arguments[0].limit = l.result.scale, draft.ScoreSize
+			l.arguments[0].scale = l.result.scale
+			l.arguments[0].limit = draft.ScoreSize
+
 		case l.Activation != nil:
 			if err := l.approximate(g, degree); err != nil {
 				return g, err
 			}
+
 		case len(arguments) == 2:
 			g = g.Times(arguments[1])
 			l.result.scale = l.uniform(l.arguments[0].scale[0] * l.arguments[1].scale[0])
 		default:
 			l.result.scale = l.arguments[0].scale
 		}
+
 		l.result.setLimit(g)
 		return g, nil
 	})
@@ -110,6 +116,7 @@ func (l *deepLayer) channelRanges(g num.Grid) []float64 {
 		}
 		channels[cell/l.Grid.Area()] = m
 	}
+
 	out := make([]float64, l.Len())
 	for i, cell := range l.Cells {
 		m := channels[cell/l.Grid.Area()]
@@ -117,11 +124,13 @@ func (l *deepLayer) channelRanges(g num.Grid) []float64 {
 		deviation := math.Sqrt(max(0, m.squares/m.count-float64(mean*mean)))
 		out[i] = max(rangeMargin*m.largest, math.Abs(mean)+float64(rangeDeviations*deviation))
 	}
+
 	sorted := slices.Sorted(slices.Values(out))
 	floor := max(rangeFloor*sorted[len(out)/2], sorted[len(out)-1]/64, 0x1p-20)
 	for i, v := range out {
 		out[i] = coarse(max(v, floor))
 	}
+
 	return out
 }
 
@@ -132,36 +141,49 @@ func (l *deepLayer) approximate(g num.Grid, degree int) error {
 	if err != nil {
 		return err
 	}
+
 	a := l.arguments[0]
-	if a.limit = 1; f.power == 1 {
+	a.limit = 1
+	if f.power == 1 {
 		a.scale = l.channelRanges(g)
 	} else {
-		low, high := slices.Min(g.Values), slices.Max(g.Values)
+		low := slices.Min(g.Values)
+		high := slices.Max(g.Values)
 		radius := coarse(max(rangeMargin*(high-low)/2, 0x1p-10))
 		a.scale, a.centre = l.uniform(radius), math.Round((low+high)/radius*16)*radius/32
 	}
+
 	s := a.density(g, f.power == 1)
 	points := make([]float64, len(s.x))
 	for i, x := range s.x {
 		points[i] = a.centre + float64(x*a.scale[0])
 	}
-	if s.y, err = f.at(points); err != nil {
+
+	s.y, err = f.at(points)
+	if err != nil {
 		return err
 	}
+
 	if slices.ContainsFunc(s.y, func(y float64) bool { return !num.Finite(y) }) {
 		return spec.Problem{
-			What: fmt.Sprintf("the activation %.80q is not finite everywhere from %.3g to %.3g, which is the "+
-				"range of its inputs with a margin", l.Name, points[0], points[len(points)-1]),
+			What: fmt.Sprintf(
+				"the activation %.80q is not finite everywhere from %.3g to %.3g, which is the "+
+					"range of its inputs with a margin", l.Name, points[0], points[len(points)-1]),
 			Try: "bound its argument with Clip, to a positive minimum for Sqrt or Log",
 		}
 	}
-	if l.result.scale = a.scale; f.power != 1 {
+
+	l.result.scale = a.scale
+	if f.power != 1 {
 		l.result.scale = l.uniform(unitFor(num.MaxAbs(s.y)))
 	}
+
 	for i := range s.y {
 		s.y[i] /= l.result.scale[0]
 	}
-	if l.series, l.worst = s.lowestSeries(degree, f.power == 1); !(l.worst <= seriesErrorMax) {
+
+	l.series, l.worst = s.lowestSeries(degree, f.power == 1)
+	if !(l.worst <= seriesErrorMax) {
 		p := spec.Problem{
 			What: fmt.Sprintf("no polynomial approximates the activation %.80q from %.3g to %.3g",
 				l.Name, points[0], points[len(points)-1]),
@@ -172,6 +194,7 @@ func (l *deepLayer) approximate(g num.Grid, degree int) error {
 		}
 		return p
 	}
+
 	for chunk := range slices.Chunk(g.Values, split.ProbeValuesMax) {
 		y, err := f.at(chunk)
 		if err != nil {
@@ -179,6 +202,7 @@ func (l *deepLayer) approximate(g num.Grid, degree int) error {
 		}
 		copy(chunk, y)
 	}
+
 	return nil
 }
 
@@ -193,6 +217,7 @@ func (v *deepVector) density(g num.Grid, symmetric bool) (s sampled) {
 			counts[cell((value-v.centre)/scale)]++
 		}
 	}
+
 	for i := 0.0; i < bins; i += 0.5 {
 		x := binEdge(i + 0.25)
 		count := counts[cell(x)]
@@ -202,6 +227,7 @@ func (v *deepVector) density(g num.Grid, symmetric bool) (s sampled) {
 		share := count / float64(len(g.Values)) * (binEdge(i+0.5) - binEdge(i)) * cells / 2
 		s.x, s.weight = append(s.x, x), append(s.weight, float64((1-even)*share)+even/bins/2)
 	}
+
 	return s
 }
 
@@ -215,21 +241,25 @@ func (s sampled) lowestSeries(degree int, kinked bool) (c []float64, worst float
 	} else if kinked {
 		degrees = []int{abi.PolyDegreeMax}
 	}
+
 	span := max(slices.Max(s.y)-slices.Min(s.y), layerNoise)
 	for _, d := range degrees {
 		c, _ = s.fit(d)
 		for k := 3; k <= d && kinked; k += 2 {
 			c[k] = 0
 		}
+
 		squares := 0.0
 		worst = 0
 		for i, x := range s.x {
 			off := num.Distance(series(c, x)/span, s.y[i]/span)
 			squares, worst = squares+float64(s.weight[i]*off*off), max(worst, off)
 		}
+
 		if math.Sqrt(squares) <= seriesError && worst <= seriesErrorTarget {
 			break
 		}
 	}
+
 	return c, worst
 }

@@ -23,6 +23,7 @@ func unrollLayers(
 	if err != nil {
 		return nil, err
 	}
+
 	layers, err := g.Layers(ctx, slots)
 	node, unsupported := errors.AsType[*unroll.NodeError](err)
 	switch {
@@ -33,6 +34,7 @@ func unrollLayers(
 			What: err.Error(),
 			Try:  "use one sequence of a fixed length for each row",
 		}
+
 	case unsupported:
 		return nil, spec.Problems{graph.ProblemOf(node.Node)}
 	case errors.Is(err, unroll.ErrLimit), errors.Is(err, onnx.ErrLimit):
@@ -45,6 +47,7 @@ func unrollLayers(
 			Try:  "export it with a batch size of 1, or a dynamic one",
 		}
 	}
+
 	return layers, nil
 }
 
@@ -54,10 +57,12 @@ func deepGraph(v *split.View, m *split.Mapper) (unroll.Graph, error) {
 		Model: v.Model, Given: make(map[string]unroll.Tensor), Inputs: len(m.Client.Slots),
 		Result: v.Ending.Scores, Mix: v.Ending.Mix, Plus: v.Ending.Plus,
 	}
+
 	var given, atoms []string
 	for _, s := range v.Analysis.Steps[:len(v.Analysis.Steps)-1] {
 		atoms = append(atoms, s.Out)
 	}
+
 	want := map[string]bool{g.Result: true}
 	for _, n := range slices.Backward(v.Model.Nodes) {
 		switch {
@@ -72,12 +77,14 @@ func deepGraph(v *split.View, m *split.Mapper) (unroll.Graph, error) {
 			}
 		}
 	}
+
 	slices.Reverse(g.Nodes)
 	for _, in := range v.Model.Inputs {
 		if want[in.Name] {
 			given = append(given, in.Name)
 		}
 	}
+
 	for _, name := range given {
 		a, err := m.Affine(name, []string{split.ClientVector})
 		if err != nil {
@@ -85,6 +92,7 @@ func deepGraph(v *split.View, m *split.Mapper) (unroll.Graph, error) {
 		}
 		g.Given[name] = unrolledTensor(a)
 	}
+
 	return g, nil
 }
 
@@ -94,10 +102,12 @@ func unrolledTensor(a num.Affine) unroll.Tensor {
 	for i, v := range a.Offset {
 		forms[i].Constant = v
 	}
+
 	for _, p := range a.Parts {
 		p.Each(func(row, col int, w *float64) {
 			forms[row].Terms = append(forms[row].Terms, unroll.Term{Index: uint16(col), Weight: float32(*w)})
 		})
 	}
+
 	return unroll.Tensor{Shape: append([]int{1}, a.Shape...), Forms: forms}
 }

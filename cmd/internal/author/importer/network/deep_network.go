@@ -48,18 +48,23 @@ type deepVector struct {
 }
 
 func newDeepNetwork(layers []*unroll.Layer, layouts []packing.Layout) *deepNetwork {
-	n, byID := new(deepNetwork), make(map[int]*deepLayer)
+	n := new(deepNetwork)
+	byID := make(map[int]*deepLayer)
 	for _, layer := range layers {
 		l := &deepLayer{Layer: layer, layout: layouts[layer.ID]}
 		for _, forms := range l.Arguments {
 			a := &deepArgument{forms: forms}
 			for _, id := range unroll.Sources(forms) {
-				a.sources, byID[id].lastUser = append(a.sources, byID[id]), l
+				a.sources = append(a.sources, byID[id])
+				byID[id].lastUser = l
 			}
 			l.arguments = append(l.arguments, a)
 		}
-		n.layers, byID[l.ID] = append(n.layers, l), l
+
+		n.layers = append(n.layers, l)
+		byID[l.ID] = l
 	}
+
 	n.layers[0].result.scale = slices.Repeat([]float64{1}, layers[0].Len())
 	return n
 }
@@ -93,12 +98,15 @@ func (l *deepLayer) copies(a *deepArgument, source *deepLayer) bool {
 	if !l.layout.Flat() || !source.layout.Flat() || l.Len() != source.Len() {
 		return false
 	}
+
 	count := 0
 	for e := range a.entries(source) {
-		if count++; e.Row != e.Column || e.Weight != 1 {
+		count++
+		if e.Row != e.Column || e.Weight != 1 {
 			return false
 		}
 	}
+
 	return count == l.Len()
 }
 
@@ -114,6 +122,7 @@ func (n *deepNetwork) run(
 	for i, v := range x.Values {
 		values[0].Row(i % x.Cols)[i/x.Cols] = v
 	}
+
 	for _, l := range n.layers[1:] {
 		var arguments []num.Grid
 		for _, a := range l.arguments {
@@ -126,15 +135,19 @@ func (n *deepNetwork) run(
 			}
 			arguments = append(arguments, g)
 		}
-		if values[l.ID], err = compute(l, arguments); err != nil {
+
+		values[l.ID], err = compute(l, arguments)
+		if err != nil {
 			return num.Grid{}, err
 		}
+
 		for _, earlier := range n.layers {
 			if earlier.lastUser == l {
 				values[earlier.ID] = num.Grid{}
 			}
 		}
 	}
+
 	return values[len(values)-1], nil
 }
 
@@ -143,16 +156,23 @@ func evaluateForm(out []float64, f unroll.Form, values []num.Grid) {
 	for i := range out {
 		out[i] = f.Constant
 	}
+
 	row := func(t unroll.Term) []float64 { return values[t.Layer].Row(int(t.Index))[:len(out)] }
 	t := f.Terms
 	for ; len(t) >= 4; t = t[4:] {
-		a, b, c, d := row(t[0]), row(t[1]), row(t[2]), row(t[3])
-		p, q, r, s := float64(t[0].Weight), float64(t[1].Weight), float64(t[2].Weight),
-			float64(t[3].Weight)
+		a := row(t[0])
+		b := row(t[1])
+		c := row(t[2])
+		d := row(t[3])
+		p := float64(t[0].Weight)
+		q := float64(t[1].Weight)
+		r := float64(t[2].Weight)
+		s := float64(t[3].Weight)
 		for i := range out {
 			out[i] += (float64(p*a[i]) + float64(q*b[i])) + (float64(r*c[i]) + float64(s*d[i]))
 		}
 	}
+
 	for _, term := range t {
 		num.AddScaled(out, float64(term.Weight), row(term))
 	}
@@ -170,7 +190,8 @@ const (
 // disturb adds the errors of encryption to the vector's values, unless random is nil.
 func (v *deepVector) disturb(g num.Grid, random *learn.Random) {
 	for i := 0; i < len(g.Values) && random != nil; i++ {
-		scale, noise := v.scale[i/g.Cols], (random.Float64()-0.5)*math.Sqrt(12)
+		scale := v.scale[i/g.Cols]
+		noise := (random.Float64() - 0.5) * math.Sqrt(12)
 		off := noise * layerNoise
 		if limit := float64(v.limit); v.bounded {
 			x := (g.Values[i] - v.centre) / scale / limit
@@ -190,10 +211,13 @@ func (n *deepNetwork) simulate(
 		for i, a := range l.arguments {
 			a.disturb(arguments[i], random)
 		}
-		g, a := arguments[0], l.arguments[0]
+
+		g := arguments[0]
+		a := l.arguments[0]
 		if len(arguments) == 2 {
 			g = g.Times(arguments[1])
 		}
+
 		for i := 0; i < len(g.Values) && l.series != nil; i++ {
 			at := (g.Values[i] - a.centre) / a.scale[i/g.Cols]
 			if !(math.Abs(at) <= 1) {
@@ -201,6 +225,7 @@ func (n *deepNetwork) simulate(
 			}
 			g.Values[i] = series(l.series, at) * l.result.scale[i/g.Cols]
 		}
+
 		l.result.disturb(g, random)
 		return g, nil
 	})
@@ -214,16 +239,19 @@ func (n *deepNetwork) precision(ctx context.Context, x num.Grid) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	have, _, err := n.simulate(ctx, x, learn.NewRandom(1))
 	if err != nil {
 		return 0, err
 	}
+
 	worst := 0.0
 	for i, v := range want.Values {
 		if !refused[i%want.Cols] {
 			worst = max(worst, num.Distance(have.Values[i], v))
 		}
 	}
+
 	bits := -num.ShiftFor(worst / draft.ScoreSize / n.layers[len(n.layers)-1].result.scale[0])
 	if bits < draft.HonestBitsMin {
 		return 0, spec.Problem{

@@ -27,6 +27,7 @@ func (w *writer) deepNetwork(n *deepNetwork) error {
 			}
 			args = append(args, w.bounded(&a.deepVector, name))
 		}
+
 		result := args[0]
 		switch {
 		case l.lastUser == nil:
@@ -36,8 +37,10 @@ func (w *writer) deepNetwork(n *deepNetwork) error {
 		case l.series != nil:
 			result = w.weighted(recipe.Curve, l.series, result)
 		}
+
 		results[l] = w.bounded(&l.result, result)
 	}
+
 	return w.checkModel()
 }
 
@@ -69,12 +72,14 @@ func (w *writer) deepArgument(
 	for i, f := range a.forms {
 		offset[l.layout.Slots[i]] = (f.Constant - a.centre) / a.scale[i]
 	}
+
 	largest := num.MaxAbs(offset)
 	for _, source := range a.sources {
 		if l.copies(a, source) {
 			sum = w.plus(sum, results[source])
 			continue
 		}
+
 		tables, err := packing.Tables(a.entries(source), source.layout, l.layout)
 		if err != nil {
 			return "", spec.Problem{
@@ -82,8 +87,10 @@ func (w *writer) deepArgument(
 				Try:  smallerNetwork,
 			}
 		}
+
 		for _, t := range tables {
-			tensor, result := w.name("w"), w.name("r")
+			tensor := w.name("w")
+			result := w.name("r")
 			w.put(tensor, t.Values, offsetBits, len(t.Offsets), t.Blocks+t.Repeat)
 			w.lines = append(w.lines, &recipe.Diagonals{
 				Result: result, Weights: recipe.Weights{Tensor: tensor}, Blocks: t.Blocks, Repeat: t.Repeat,
@@ -91,10 +98,12 @@ func (w *writer) deepArgument(
 			})
 			sum, largest = w.plus(sum, result), max(largest, num.MaxAbs(t.Values))
 		}
+
 		if err := w.checkModel(); err != nil {
 			return "", err
 		}
 	}
+
 	if !(largest < deepWeightMax) {
 		return "", spec.Problem{
 			What: fmt.Sprintf("the layer %.80q has a weight %.3g times as large as its values on these rows",
@@ -105,6 +114,7 @@ func (w *writer) deepArgument(
 	if num.MaxAbs(offset) == 0 {
 		return sum, nil
 	}
+
 	return w.weighted(recipe.Plus, offset, sum), nil
 }
 

@@ -29,22 +29,29 @@ func chebyshevDepth(degree int) int { return bits.Len(uint(degree)) }
 // stages returns the curves whose degree can be chosen, by their indices among all curves. Curves
 // with the same number of curves before them share their levels, and so form one stage.
 func (n *network) stages() [][]int {
-	stages, before, at := make(map[int][]int), make(map[string]int), 0
+	stages := make(map[int][]int)
+	before := make(map[string]int)
+	at := 0
 	for _, l := range n.layers {
 		earlier := l.most(before)
-		if before[l.Out] = earlier; l.Kind != graph.StepCurve {
+		before[l.Out] = earlier
+		if l.Kind != graph.StepCurve {
 			continue
 		}
+
 		before[l.Out]++
 		if l.activation.square == 0 { // A square is exact at degree 2.
 			stages[earlier] = append(stages[earlier], at)
 		}
+
 		at++
 	}
+
 	var out [][]int
 	for _, earlier := range slices.Sorted(maps.Keys(stages)) {
 		out = append(out, stages[earlier])
 	}
+
 	return out
 }
 
@@ -53,14 +60,18 @@ func (n *network) stages() [][]int {
 func (n *network) levels(degrees []int) (count int, products []int) {
 	before := make(map[string]int)
 	for _, l := range n.layers {
-		used, more := l.most(before)+1, num.Bit(l.Kind == graph.StepProduct)
+		used := l.most(before) + 1
+		more := num.Bit(l.Kind == graph.StepProduct)
 		if l.Kind == graph.StepCurve {
-			more, degrees = depth(degrees[0]), degrees[1:]
+			more = depth(degrees[0])
+			degrees = degrees[1:]
 		}
+
 		for range more {
 			used++
 			products = append(products, used)
 		}
+
 		before[l.Out], count = used, max(count, used)
 	}
 	return count, products
@@ -80,13 +91,16 @@ func (s *search) lowest() []int {
 // raised returns the ways to raise one of the stages with the lowest degree. It keeps those that
 // need the smallest ring.
 func (s *search) raised(degrees []int) (out [][]int) {
-	stages, low := s.network.stages(), len(degreeSteps())-1
+	stages := s.network.stages()
+	low := len(degreeSteps()) - 1
 	for _, stage := range stages {
 		low = min(low, slices.Index(degreeSteps(), degrees[stage[0]]))
 	}
+
 	if s.Options.Degree != 0 || low == len(degreeSteps())-1 {
 		return nil
 	}
+
 	for _, stage := range stages {
 		next := slices.Clone(degrees)
 		for _, at := range stage {
@@ -100,6 +114,7 @@ func (s *search) raised(degrees []int) (out [][]int) {
 			out = append(out, next)
 		}
 	}
+
 	return out
 }
 
@@ -130,20 +145,24 @@ const (
 
 // sets returns the parameter sets with enough levels for the degrees, smallest first.
 func (s *search) sets(degrees []int) []*fhe.Params {
-	levels, products := 1, []int(nil)
+	levels := 1
+	products := []int(nil)
 	if s.network != nil {
 		levels, products = s.network.levels(degrees)
 	}
+
 	sets := fhe.DeeperParams(levels)
 	if levels > levelsMax {
 		sets = nil
 	}
+
 	name := s.Options.Params
 	if name == "" {
 		name = mixedParams
 	} else {
 		sets = nil
 	}
+
 	p, err := fhe.ParamsByName(name)
 	if err != nil || levels > p.MaxLevel() || slices.ContainsFunc(products, func(used int) bool {
 		return p.MixedPrimes() && bits.Len64(p.Q(levels+1-used)) < p.ScaleBits()
@@ -153,5 +172,6 @@ func (s *search) sets(degrees []int) []*fhe.Params {
 	if len(sets) == 0 || p.LogN() < sets[0].LogN() {
 		return append([]*fhe.Params{p}, sets...)
 	}
+
 	return sets
 }

@@ -21,15 +21,18 @@ func (s *search) draft(ctx context.Context, t *inputs.Table, f *fitted) (*draft.
 	if err := t.Client.Readable(); err != nil {
 		return nil, err
 	}
+
 	f, bits, err := s.narrow(ctx, f)
 	if err != nil {
 		return nil, err
 	}
+
 	if s.domain != nil {
 		if err := f.checkBounds(s.domain); err != nil {
 			return nil, err
 		}
 	}
+
 	out, err := s.cheapest(ctx, t, f, bits)
 	if err != nil {
 		return nil, err
@@ -72,12 +75,14 @@ func (s *search) cheapest(
 	if len(f.layers) > 1 || len(f.layers[0].arguments[0].Offset) >= abi.OutputsMax {
 		return s.matrices(ctx, t, f, bits, sets)
 	}
+
 	w := &writer{}
 	w.dots(f)
 	dots, err := draft.DeployDots(ctx, s.files(t, f, w, true), sets[0], w.fracMax)
 	if f.over != nil || s.Options.Sealed && err == nil { // Rounding changes single numbers least.
 		return dots, err
 	}
+
 	matrices, other := s.matrices(ctx, t, f, bits, sets)
 	if err == nil && (other != nil || totalBytes(dots.Costs) < totalBytes(matrices.Costs)) {
 		return dots, ctx.Err()
@@ -96,10 +101,12 @@ func (s *search) matrices(
 			w := &writer{weights: weights{bits: bits}}
 			return w, w.network(f, params.Slots())
 		})
+
 		var out draft.Deployment
 		if err == nil {
 			out, err = draft.Deploy(ctx, s.files(t, f, w, false), params)
 		}
+
 		switch {
 		case errors.Is(err, fhe.ErrDepth), errors.Is(err, fhe.ErrRange):
 			reason = errors.New("not enough levels or slots, or numbers that are too large")
@@ -110,9 +117,11 @@ func (s *search) matrices(
 				What: fmt.Sprintf("the model is too large for a node in %s: %v", params.Name(), err),
 				Try:  "use fewer or smaller layers",
 			}
+
 		default:
 			return out, err
 		}
+
 		s.tried = append(s.tried, report.Tried{Params: params.Name(), Why: reason.Error()})
 	}
 	return draft.Deployment{}, spec.Problem{
@@ -125,7 +134,8 @@ func (s *search) matrices(
 func (s *search) files(t *inputs.Table, f *fitted, w *writer, dots bool) *draft.Draft {
 	d := s.NewDraft(w.tensors, w.length)
 	d.Model = w.blob.Bytes()
-	d.Forest, d.Block = s.Options.Sealed && s.network == nil, s.blockOnly
+	d.Forest = s.Options.Sealed && s.network == nil
+	d.Block = s.blockOnly
 
 	notFor := ""
 	if d.Forest {
@@ -136,7 +146,8 @@ func (s *search) files(t *inputs.Table, f *fitted, w *writer, dots bool) *draft.
 		t.AddReferences(d.About)
 	}
 	m := d.Manifest
-	if m.Outputs = []abi.Output{f.output()}; dots || f.errors != nil {
+	m.Outputs = []abi.Output{f.output()}
+	if dots || f.errors != nil {
 		o := m.Outputs[0]
 		m.Outputs = nil
 		for i := range o.Length {
@@ -144,6 +155,7 @@ func (s *search) files(t *inputs.Table, f *fitted, w *writer, dots bool) *draft.
 				Name: draft.ScoreName(i, o.Length), Length: 1, Bound: o.Bound,
 			})
 		}
+
 		if f.over != nil {
 			m.Outputs = append(m.Outputs,
 				abi.Output{Name: draft.SumVector, Length: 1, Bound: draft.ScoreSize})
@@ -184,13 +196,16 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 			}
 		}
 	}
+
 	if weights <= fewWeights || full.exact || s.Options.Sealed {
 		return full.round(offsetBits), offsetBits, nil
 	}
+
 	want, refused, err := s.answers(ctx, full)
 	if err != nil {
 		return nil, 0, err
 	}
+
 	before := s.agreement(want, refused)
 	for _, bits := range []int{8, 16} {
 		f := full.round(bits)
@@ -198,6 +213,7 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 		if err != nil {
 			return nil, 0, err
 		}
+
 		after := s.agreement(have, refused)
 		num.AddScaled(have.Values, -1, want.Values)
 		if num.MaxAbs(have.Values) <= near*f.limit*f.gain && after.Differ <= before.Differ &&
@@ -205,6 +221,7 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 			return f, bits, nil
 		}
 	}
+
 	return full.round(offsetBits), offsetBits, nil
 }
 
@@ -217,6 +234,7 @@ func (f *fitted) round(bits int) *fitted {
 		o.weights = rounded(o.weights, offsetBits)
 		out.over = &o
 	}
+
 	for _, l := range f.layers {
 		l.series, l.table.Values = rounded(l.series, offsetBits), rounded(l.table.Values, offsetBits)
 		l.arguments = slices.Clone(l.arguments)
@@ -227,8 +245,10 @@ func (f *fitted) round(bits int) *fitted {
 			}
 			l.arguments[i] = a
 		}
+
 		out.layers = append(out.layers, l)
 	}
+
 	return &out
 }
 

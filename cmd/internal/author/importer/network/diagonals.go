@@ -38,6 +38,7 @@ func diagonalsOf(p num.Matrix, from, to layout) diagonals {
 		}
 		d.by[rotation] = append(d.by[rotation], slotWeight{slot, *w})
 	})
+
 	return d
 }
 
@@ -66,6 +67,7 @@ func (d diagonals) steps() steps {
 	if len(rotations) == 0 {
 		return steps{baby: 1, giant: 1}
 	}
+
 	m := d.from.period
 	first, gap := rotations[0], rotations[0]+m-rotations[len(rotations)-1]
 	for i := 1; i < len(rotations); i++ {
@@ -73,9 +75,11 @@ func (d diagonals) steps() steps {
 			first, gap = rotations[i], rotations[i]-rotations[i-1]
 		}
 	}
+
 	for i, t := range rotations {
 		rotations[i] = (t - first) & (m - 1)
 	}
+
 	slices.Sort(rotations)
 	best := steps{rotations: math.MaxInt}
 	seen := make([]int, 2*m)
@@ -87,11 +91,13 @@ func (d diagonals) steps() steps {
 			}
 			generation++
 			s := steps{first: first, baby: baby, giant: giant}
-			if s.count(rotations, seen, generation); s.rotations < best.rotations {
+			s.count(rotations, seen, generation)
+			if s.rotations < best.rotations {
 				best = s
 			}
 		}
 	}
+
 	return best
 }
 

@@ -30,7 +30,8 @@ type examples struct {
 
 // bound makes the intervals of all approximations hold on a domain, unless that is nil.
 func (e *examples) bound(d *domain) {
-	if e.domain = d; d == nil {
+	e.domain = d
+	if d == nil {
 		return
 	}
 	e.spans = make(map[string][]span)
@@ -73,22 +74,27 @@ func newExamples(
 ) (*examples, error) {
 	e := &examples{goal: goal}
 	e.products = e.split(n)
-	work, values := 1, 1
+	work := 1
+	values := 1
 	for _, p := range n.parts() {
-		work, values = work+len(p.Weights), values+p.Rows
+		work = work + len(p.Weights)
+		values = values + p.Rows
 	}
+
 	count := min(batchesMax, work, 2*m.rows.Rows, batchesWork/batchRows/work,
 		batchesValues/batchRows/values)
 	for range max(count, batchesMin) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
 		x := m.next(batchRows)
 		b := batch{atoms: n.sphere.atoms(x)}
 		for atom, p := range e.products {
 			b.atoms[atom] = num.NewGrid(batchRows, p.Rows)
 			b.atoms[atom].AddMatrix(b.atoms[split.ClientVector], p)
 		}
+
 		delete(b.atoms, split.ClientVector)
 		var err error
 		if reference != nil {
@@ -99,14 +105,17 @@ func newExamples(
 		if err != nil {
 			return nil, err
 		}
+
 		e.add(b)
 	}
+
 	if len(e.batches) == 0 {
 		return nil, spec.Problem{
 			What: "the model's scores are not finite for values near the rows",
 			Try:  "use an activation that is defined for all numbers, such as ReLU",
 		}
 	}
+
 	e.weigh()
 	return e, nil
 }
@@ -118,6 +127,7 @@ func (e *examples) weigh() {
 	for _, b := range e.batches {
 		scores = append(scores, b.scores)
 	}
+
 	_, deviations := num.Moments(scores)
 	for _, d := range deviations {
 		scale := e.goal.squares
@@ -126,6 +136,7 @@ func (e *examples) weigh() {
 		}
 		e.goal.scales = append(e.goal.scales, scale)
 	}
+
 	for at := range e.batches {
 		b := &e.batches[at]
 		for i, t := range b.atoms[factorAtom].Values {
@@ -160,13 +171,16 @@ func (e *examples) add(b batch) {
 			valid = append(valid, i)
 		}
 	}
+
 	if len(valid) == 0 {
 		return
 	}
+
 	b.scores = b.scores.Select(valid)
 	for atom, g := range b.atoms {
 		b.atoms[atom] = g.Select(valid)
 	}
+
 	e.batches = append(e.batches, b)
 }
 
@@ -176,7 +190,8 @@ func (e *examples) exact(atoms map[string]num.Grid) (z num.Grid, err error) {
 		z = l.arguments[0].Of(atoms, batchRows)
 		switch l.Kind {
 		case graph.StepCurve:
-			if z.Values, err = l.activation.at(z.Values); err != nil {
+			z.Values, err = l.activation.at(z.Values)
+			if err != nil {
 				return z, err
 			}
 		case graph.StepProduct:
@@ -219,14 +234,18 @@ func (o objective) probabilities(scores []float64) []float64 {
 	if len(p) == 1 {
 		p = append(p, 0)
 	}
-	top, total := slices.Max(p), 0.0
+
+	top := slices.Max(p)
+	total := 0.0
 	for i, v := range p {
 		p[i] = decay(top - v)
 		total += p[i]
 	}
+
 	for i := range p {
 		p[i] /= total
 	}
+
 	return p[:len(scores)]
 }
 
@@ -252,7 +271,8 @@ func (o objective) weight(want []float64) (sum float64) {
 func (o objective) gradient(have, want num.Grid) (loss float64, g num.Grid) {
 	g = num.NewGrid(have.Rows, have.Cols)
 	for i := range have.Rows {
-		p, q := o.probabilities(have.Row(i)), o.probabilities(want.Row(i))
+		p := o.probabilities(have.Row(i))
+		q := o.probabilities(want.Row(i))
 		for j, v := range have.Row(i) {
 			off := v - want.Row(i)[j]
 			g.Row(i)[j] = float64(o.logits*(p[j]-q[j])) + float64(o.scales[j]*off)
@@ -275,15 +295,18 @@ func unpooledScores(
 		for i := range rows {
 			rows[i] = c.Cells(x.Row(i))
 		}
+
 		values, err := v.Unpooled.RunContext(ctx, c.Given(rows), v.Ending.Scores)
 		if err != nil {
 			return num.Grid{}, err
 		}
+
 		scores := graph.GridOf(values[v.Ending.Scores])
 		same := num.Affine{
 			Parts:  []num.Matrix{num.UnitMatrix(split.ClientVector, scores.Cols)},
 			Offset: make([]float64, scores.Cols),
 		}
+
 		return v.Ending.Mixed(same).Of(map[string]num.Grid{split.ClientVector: scores}, x.Rows), nil
 	}
 }

@@ -66,12 +66,14 @@ func (f *fitted) fitScores(x num.Grid, more float64) {
 	if f.over == nil {
 		return
 	}
+
 	sums := num.NewGrid(x.Rows, 1)
 	sums.AddProduct(x, f.over.weights)
 	f.over.gain = gainFor(scoreRoom * num.MaxAbs(sums.Values))
 	for i := range f.over.weights {
 		f.over.weights[i] /= f.over.gain
 	}
+
 	// A text with a known word has a sum of at least the smallest square of a weight.
 	f.over.least = math.Inf(1)
 	for _, w := range f.over.weights {
@@ -99,7 +101,9 @@ func (f *fitted) answers(x num.Grid) (scores num.Grid, outside []float64) {
 		scores = l.of(atoms, outside)
 		atoms[l.out] = scores
 	}
-	factors, limit := atoms[factorAtom], float64(num.Bound(f.limit))
+
+	factors := atoms[factorAtom]
+	limit := float64(num.Bound(f.limit))
 	for i := range scores.Rows {
 		outside[i] = max(outside[i], num.MaxAbs(scores.Row(i))/limit,
 			recipe.SphereFactorMin/factors.Values[i])
@@ -107,6 +111,7 @@ func (f *fitted) answers(x num.Grid) (scores num.Grid, outside []float64) {
 			scores.Row(i)[j] *= f.gain
 		}
 	}
+
 	scores.DivideRows(factors)
 	if f.over != nil {
 		f.over.divide(x, scores)
@@ -126,10 +131,13 @@ func (f *fittedLayer) of(atoms map[string]num.Grid, outside []float64) num.Grid 
 			outside[at/out.Cols] = max(outside[at/out.Cols], math.Abs(v))
 			out.Values[at] = series(f.series, v)
 		}
+
 	default:
 		for at, v := range out.Values {
 			outside[at/out.Cols] = max(outside[at/out.Cols], math.Abs(v)/fhe.CurveBound)
-			sum, previous, power := 0.0, 2.0, v
+			sum := 0.0
+			previous := 2.0
+			power := v
 			for k := at % out.Cols; k < len(f.table.Values); k += out.Cols {
 				sum += float64(f.table.Values[k] * power)
 				previous, power = power, float64(v*power)-previous

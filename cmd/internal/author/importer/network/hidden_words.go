@@ -52,11 +52,13 @@ func (s *search) hideWeights(t *inputs.Table) *fitted {
 			last.Weights[i] *= w.Weights[at]
 		}
 	}
+
 	f := &fitted{gain: 1, limit: math.Inf(1)}
 	f.over = &over{offset: after.Offset, weights: make([]float64, last.Cols)}
 	for i, v := range w.Weights {
 		f.over.weights[p.Cols+i] = v * v
 	}
+
 	score := num.Affine{Parts: []num.Matrix{last}, Offset: make([]float64, len(after.Offset))}
 	f.layers = []fittedLayer{{kind: graph.StepScores, arguments: []num.Affine{score}}}
 	s.x = t.Client.Vectors(t.Rows)

@@ -20,12 +20,14 @@ func (l layout) place(values []float64) []float64 {
 	if l.slots == nil {
 		return values
 	}
+
 	out := make([]float64, l.length)
 	for i, v := range values {
 		for at := l.slots[i]; at < l.length; at += l.period {
 			out[at] = v
 		}
 	}
+
 	return out
 }
 
@@ -55,18 +57,24 @@ func arrange(a num.Affine, from map[string]layout, length int) (best layout, ok 
 	cheapest := math.MaxInt
 	for period := num.Period(len(a.Offset)); period <= length; period *= 2 {
 		l := layout{length: length, period: period}
-		if l.slots = r.place(period); l.slots == nil {
+		l.slots = r.place(period)
+		if l.slots == nil {
 			continue
 		}
+
 		cost := 0
 		for _, p := range a.Parts {
 			d := diagonalsOf(p, from[p.Atom], l)
 			cost += len(d.by) + rotationCost*(d.steps().rotations+bits.Len(uint(d.folds(l)-1)))
 		}
+
 		if cost < cheapest {
-			best, ok, cheapest = l, true, cost
+			best = l
+			ok = true
+			cheapest = cost
 		}
 	}
+
 	return best, ok
 }
 
@@ -77,9 +85,12 @@ func (r *arranger) findWindows() {
 	if num.Width(shape) != rows {
 		shape = []int{rows}
 	}
+
 	low, count := r.begins()
 	r.within = make([]int, rows)
-	channel, channels, stride := make([]int, rows), 1, rows
+	channel := make([]int, rows)
+	channels := 1
+	stride := rows
 	for _, n := range shape {
 		stride /= n
 		move := commonMove(low, count, stride, n)
@@ -90,10 +101,12 @@ func (r *arranger) findWindows() {
 				channel[i] = channel[i]*n + at
 			}
 		}
+
 		if move <= 0 {
 			channels *= n
 		}
 	}
+
 	r.channels = make([][]int, channels)
 	for i, c := range channel {
 		r.channels[c] = append(r.channels[c], i)
@@ -114,6 +127,7 @@ func (r *arranger) begins() (low, count []int) {
 		}
 		count[row]++
 	})
+
 	return low, count
 }
 
@@ -126,12 +140,16 @@ func commonMove(low, count []int, stride, n int) int {
 			votes[low[i+stride]-low[i]]++
 		}
 	}
-	move, most := 0, 0
+
+	move := 0
+	most := 0
 	for by, v := range votes {
 		if v > most || v == most && by < move {
-			move, most = by, v
+			move = by
+			most = v
 		}
 	}
+
 	return move
 }
 
@@ -144,16 +162,19 @@ func (r *arranger) place(period int) []int {
 	for _, p := range r.a.Parts {
 		used = append(used, make([]bool, min(period, r.from[p.Atom].period)))
 	}
+
 	for c, elements := range r.channels {
 		if len(elements) == 1 && len(r.channels) == len(slots) {
 			slots[elements[0]] = c // they need nearly all diagonals wherever they are
 			continue
 		}
+
 		needs := r.needs(elements, used)
 		place := r.cheapest(elements, needs, taken, used)
 		if place < 0 {
 			return nil
 		}
+
 		for _, e := range elements {
 			slots[e] = place + r.within[e]
 			if taken[slots[e]] {
@@ -161,12 +182,14 @@ func (r *arranger) place(period int) []int {
 			}
 			taken[slots[e]] = true
 		}
+
 		for p, list := range needs {
 			for _, d := range list {
 				used[p][(d-place)&(len(used[p])-1)] = true
 			}
 		}
 	}
+
 	return slots
 }
 
@@ -198,7 +221,9 @@ func (r *arranger) cheapest(elements []int, needs [][]int, taken []bool, used []
 	for _, e := range elements {
 		extent = max(extent, r.within[e])
 	}
-	best, fewest := -1, math.MaxInt
+
+	best := -1
+	fewest := math.MaxInt
 next:
 	for place := range len(taken) - extent {
 		for _, e := range elements {
@@ -206,19 +231,25 @@ next:
 				continue next
 			}
 		}
+
 		more := 0
 		for p, list := range needs {
 			for _, d := range list {
 				if !used[p][(d-place)&(len(used[p])-1)] {
-					if more++; more >= fewest {
+					more++
+					if more >= fewest {
 						continue next
 					}
 				}
 			}
 		}
-		if best, fewest = place, more; more == 0 {
+
+		best = place
+		fewest = more
+		if more == 0 {
 			break
 		}
 	}
+
 	return best
 }

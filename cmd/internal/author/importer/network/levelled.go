@@ -39,7 +39,8 @@ func (s *search) lowerNetwork(
 	}
 	s.Options.Progress("reading the weights")
 	var err error
-	if s.network, err = layersOf(m, v.Analysis); err != nil {
+	s.network, err = layersOf(m, v.Analysis)
+	if err != nil {
 		return nil, err
 	}
 	*s.network.scores() = v.Ending.Mixed(*s.network.scores())
@@ -69,6 +70,7 @@ func (s *search) lowerLayers(
 			return nil, err
 		}
 	}
+
 	s.x = t.Client.Vectors(t.Rows)
 	if s.Options.Sealed {
 		d, err := s.sealProjected(ctx, t)
@@ -81,6 +83,7 @@ func (s *search) lowerLayers(
 		}
 		s.domain = domainOf(t.Client)
 	}
+
 	if len(s.network.layers) == 1 {
 		return s.draft(ctx, t, s.linear(t.Client))
 	}
@@ -94,6 +97,7 @@ func (s *search) lowerHidden(
 	if err := s.checkDepth(); err != nil {
 		return nil, err
 	}
+
 	s.Options.Progress("generating examples")
 	known := s.x.Select(s.Known)
 	// The axes of a sphere would show the scaler and the size of each column's weights.
@@ -101,20 +105,26 @@ func (s *search) lowerHidden(
 		s.network.project(known)
 		t.Client.Extrapolates = true
 	}
+
 	e, err := newExamples(ctx, s.network, newMixer(known, t.Client.Slots), s.objective(),
 		unpooledScores(ctx, v, t.Client))
 	if err != nil {
 		return nil, err
 	}
-	if e.bound(s.domain); s.domain != nil {
-		if s.corners, s.atCorners, err = e.corners(known); err != nil {
+
+	e.bound(s.domain)
+	if s.domain != nil {
+		s.corners, s.atCorners, err = e.corners(known)
+		if err != nil {
 			return nil, err
 		}
 	}
+
 	good, short, err := s.candidates(ctx, e)
 	if err != nil {
 		return nil, err
 	}
+
 	d, err := s.choose(ctx, t, good, short)
 	if missed, ok := errors.AsType[*judge.LimitError](err); ok {
 		missed.Slow = s.network.units() > slowUnits
@@ -141,6 +151,7 @@ func (s *search) checkSize(v *split.View) error {
 	if _, err := fhe.ParamsByName(s.Options.Params); err != nil && s.Options.Params != "" {
 		return err
 	}
+
 	sets := s.sets(nil)
 	slots := sets[len(sets)-1].Slots()
 	for _, step := range v.Analysis.Steps {
@@ -152,6 +163,7 @@ func (s *search) checkSize(v *split.View) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -159,7 +171,9 @@ func (s *search) checkSize(v *split.View) error {
 // weights. Each hidden layer needs at least two levels.
 func checkChain(m *split.Mapper, a *graph.Analysis) error {
 	var atoms []string
-	levels, units, last := make(map[string]int), 0, 0
+	levels := make(map[string]int)
+	units := 0
+	last := 0
 	for _, s := range a.Steps {
 		last = 0
 		for _, arg := range s.Args {
@@ -169,6 +183,7 @@ func checkChain(m *split.Mapper, a *graph.Analysis) error {
 		}
 		levels[s.Out], atoms, units = last+2, append(atoms, s.Out), units+m.Width(s.Out)
 	}
+
 	// The client may compute a first layer of squares.
 	if units <= slowUnits || last+1 <= levelsMax+2 {
 		return nil
@@ -194,6 +209,7 @@ func (s *search) checkDepth() error {
 	if len(s.sets(s.lowest())) > 0 {
 		return nil
 	}
+
 	levels, _ := s.network.levels(s.lowest())
 	p := tooDeep(levels)
 	if s.Options.Degree > 2 {
@@ -203,6 +219,7 @@ func (s *search) checkDepth() error {
 		p.What = fmt.Sprintf("the network's %d levels do not fit %s", levels, s.Options.Params)
 		p.Try = "omit --params"
 	}
+
 	return p
 }
 
@@ -221,16 +238,19 @@ func (s *search) linear(c *inputs.Client) *fitted {
 		layers: []fittedLayer{{kind: graph.StepScores, out: l.Out, arguments: slices.Clone(l.arguments)}},
 		gain:   1, limit: math.Inf(1),
 	}
+
 	if s.domain != nil {
 		f.boundScores(s.domain)
 		return f
 	}
+
 	more := 0.0
 	if c.Headroom > 0 { // Any one element may go to the end of its slot.
 		for _, p := range l.arguments[0].Parts {
 			more = max(more, num.MaxAbs(p.Weights))
 		}
 	}
+
 	f.fitScores(s.x.Select(s.Known), more)
 	return f
 }
@@ -246,6 +266,7 @@ func (s *search) objective() objective {
 	case !s.Judge.Ending.Shares():
 		o.squares = 0.02
 	}
+
 	if s.Judge.Ending.Least {
 		o.logits = -1
 	}
@@ -261,6 +282,7 @@ func (s *search) choose(
 		unproven *draft.Draft
 		failure  error
 	)
+
 	for i, c := range good {
 		s.tried = nil
 		others := slices.Concat(short, good[:i], good[i+1:])
@@ -268,6 +290,7 @@ func (s *search) choose(
 		for _, other := range others {
 			s.tried = append(s.tried, other.rejected())
 		}
+
 		d, err := s.draft(ctx, t, c.fitted)
 		switch {
 		case err == nil && (s.Options.Sealed || !d.Manifest.NeedsRerun()):
@@ -280,6 +303,7 @@ func (s *search) choose(
 			return nil, err
 		}
 	}
+
 	if unproven != nil {
 		return unproven, nil
 	}
@@ -290,6 +314,7 @@ func (s *search) choose(
 	if len(short) == 0 {
 		return nil, failure
 	}
+
 	return nil, slices.MinFunc(short, func(a, b candidate) int {
 		return cmp.Compare(a.same.Excess(), b.same.Excess())
 	}).same.Refusal(judge.NumberMargin)
@@ -301,16 +326,20 @@ func (s *search) checkAnswer(scores int, linear bool) error {
 	if linear && scores < abi.OutputsMax {
 		numbers = scores
 	}
+
 	bits := s.Options.AnswerBits
 	if !s.Options.Sealed || numbers*bits <= blind.AnswerBitsMax {
 		return nil
 	}
+
 	p := spec.Problem{
-		What: fmt.Sprintf("the model's %d scores take %d numbers of %d bits, but a sealed answer has at most "+
-			"%d bits", scores, numbers, bits, blind.AnswerBitsMax),
+		What: fmt.Sprintf(
+			"the model's %d scores take %d numbers of %d bits, but a sealed answer has at most "+
+				"%d bits", scores, numbers, bits, blind.AnswerBitsMax),
 		Try: fmt.Sprintf("use a model with at most %d scores",
 			blind.AnswerBitsMax/abi.AnswerBitsMin) + spec.OrPublic,
 	}
+
 	if fit := blind.AnswerBitsMax / numbers; fit >= abi.AnswerBitsMin {
 		p.Try = fmt.Sprintf("use --answer-bits %d", fit)
 	}

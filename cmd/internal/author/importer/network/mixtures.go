@@ -32,14 +32,17 @@ func newMixer(rows num.Grid, slots []inputs.Slot) *mixer {
 // end returns the largest value of sign times an element if several rows share it, or else +Inf.
 func (m *mixer) end(element int, sign float64) float64 {
 	const several = 4
-	end, count := math.Inf(-1), 0
+	end := math.Inf(-1)
+	count := 0
 	for i := range m.rows.Rows {
 		if v := sign * m.rows.Row(i)[element]; v > end {
-			end, count = v, 1
+			end = v
+			count = 1
 		} else if v == end {
 			count++
 		}
 	}
+
 	if count < several {
 		return math.Inf(1)
 	}
@@ -52,11 +55,13 @@ func (m *mixer) next(count int) num.Grid {
 	for i := range count {
 		x := out.Row(i)
 		m.combine(x)
-		stretch, noise := float64(m.signed()*stretchMax), m.random.Float64()*noiseMax
+		stretch := float64(m.signed() * stretchMax)
+		noise := m.random.Float64() * noiseMax
 		for c, v := range x {
 			v += float64((v-m.means[c])*stretch) + float64(m.signed()*noise*m.deviations[c])
 			x[c] = min(max(v, m.floors[c]), m.ceilings[c])
 		}
+
 		for c, s := range m.slots {
 			if s.Kind == inputs.SlotSquare {
 				x[c] = x[s.Of] * x[s.Of]
@@ -76,11 +81,15 @@ const (
 // combine sets x to a random row that is moved in one of three ways: some elements are taken from
 // another row, it moves towards another row, or it moves by a part of the difference of two others.
 func (m *mixer) combine(x []float64) {
-	a, b, c := m.pick(), m.pick(), m.pick()
-	way, share := m.random.Uint64()%3, m.random.Float64()/2
+	a := m.pick()
+	b := m.pick()
+	c := m.pick()
+	way := m.random.Uint64() % 3
+	share := m.random.Float64() / 2
 	if way == 1 {
 		c = a
 	}
+
 	for i, v := range a {
 		switch {
 		case way != 0:

@@ -40,6 +40,7 @@ func layersOf(m *split.Mapper, a *graph.Analysis) (*network, error) {
 			if err := m.Fits(arg, atoms); err != nil && len(a.Steps) > 1 {
 				return nil, err
 			}
+
 			affine, err := m.Affine(arg, atoms)
 			if err != nil {
 				return nil, err
@@ -47,21 +48,27 @@ func layersOf(m *split.Mapper, a *graph.Analysis) (*network, error) {
 			if len(affine.Parts) == 0 {
 				return nil, fmt.Errorf("%w: %s does not depend on the input features", spec.ErrModel, arg)
 			}
+
 			for i, p := range affine.Parts {
 				if len(a.Steps) == 1 || fitsLine(p) {
 					affine.Parts[i] = p.Dense()
 				}
 			}
+
 			l.arguments = append(l.arguments, affine)
 		}
+
 		if s.Kind == graph.StepCurve {
 			var err error
-			if l.activation, err = activationOf(m, s.Args[0], s.Out); err != nil {
+			l.activation, err = activationOf(m, s.Args[0], s.Out)
+			if err != nil {
 				return nil, err
 			}
 		}
+
 		n.layers, atoms = append(n.layers, l), append(atoms, s.Out)
 	}
+
 	return n, nil
 }
 

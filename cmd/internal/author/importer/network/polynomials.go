@@ -66,18 +66,22 @@ func ranges(values []num.Grid, units int) (low, high []float64) {
 	for _, g := range values {
 		each := g.Cols / units
 		for at := range g.Rows * units {
-			u, own := at%units, g.Values[at*each:][:each]
+			u := at % units
+			own := g.Values[at*each:][:each]
 			low[u], high[u] = min(low[u], slices.Min(own)), max(high[u], slices.Max(own))
 		}
 	}
+
 	mean := 0.0
 	for u := range units {
 		mean += (high[u] - low[u]) / float64(units)
 	}
+
 	for u := range units {
 		more := max(0, mean/8-(high[u]-low[u])) / 2
 		low[u], high[u] = low[u]-more, high[u]+more
 	}
+
 	return low, high
 }
 
@@ -94,7 +98,9 @@ func fitPolynomials(
 		low, high = unitRanges(spans, units)
 		cover = covering
 	}
-	least, largest := slices.Min(low), slices.Max(high)
+
+	least := slices.Min(low)
+	largest := slices.Max(high)
 	for u := range units {
 		switch {
 		case perUnit(degree):
@@ -102,10 +108,12 @@ func fitPolynomials(
 			high[u] = max(high[u], -low[u])
 			low[u] = -high[u]
 		default:
-			low[u], high[u] = least, largest
+			low[u] = least
+			high[u] = largest
 		}
 		p.intervals = append(p.intervals, cover(low[u], high[u]))
 	}
+
 	counts, err := p.histograms(ctx, e, z)
 	if err != nil {
 		return nil, err
@@ -113,18 +121,22 @@ func fitPolynomials(
 	if !perUnit(degree) {
 		return p, p.fitShared(l.activation, counts, e.importance(l))
 	}
+
 	for u, v := range p.intervals {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
 		s, err := l.activation.sample(v, counts.Row(u), unitPrior)
 		if err != nil {
 			return nil, err
 		}
+
 		c, factor := s.fit(degree)
 		copy(p.series.Row(u), c)
 		p.factors = append(p.factors, factor)
 	}
+
 	return p, nil
 }
 
@@ -138,6 +150,7 @@ func (p *polynomials) histograms(ctx context.Context, e *examples, z []num.Grid)
 		}
 		binOf[cell] = bin
 	}
+
 	counts := num.NewGrid(len(p.intervals), bins)
 	for b, g := range z {
 		for i, weight := range e.batches[b].weights {
@@ -152,6 +165,7 @@ func (p *polynomials) histograms(ctx context.Context, e *examples, z []num.Grid)
 			return num.Grid{}, err
 		}
 	}
+
 	return counts, nil
 }
 
@@ -169,26 +183,33 @@ func (b activation) sample(v interval, counts []float64, prior float64) (s sampl
 		s.x = append(s.x, binEdge(float64(i)+0.5))
 		points[i] = v.middle + float64(s.x[i]*v.half)
 	}
-	if s.y, err = b.at(points); err != nil {
+
+	s.y, err = b.at(points)
+	if err != nil {
 		return s, err
 	}
-	total, seen := 0x1p-100, 0x1p-100
+
+	total := 0x1p-100
+	seen := 0x1p-100
 	for i, n := range counts {
 		if n > 0 && num.Finite(s.y[i]) {
 			total, seen = total+n, max(seen, math.Abs(s.y[i]))
 		}
 	}
+
 	for i, y := range s.y {
 		weight := counts[i]/total + prior/bins
 		switch {
 		case !num.Finite(y): // outside the function's domain
-			s.y[i], weight = 0, weight*0x1p-20
+			s.y[i] = 0
+			weight = weight * 0x1p-20
 		case b.power == 0 && math.Abs(y) > seen:
 			// An exponential would otherwise be fitted where it is largest, beyond all examples.
 			weight *= max(seen/y*seen/y*seen/y*seen/y, 0x1p-20)
 		}
 		s.weight = append(s.weight, weight)
 	}
+
 	return s, nil
 }
 
@@ -198,31 +219,39 @@ func (p *polynomials) fitShared(b activation, counts num.Grid, importance []floa
 	if b.power != 0 {
 		domain = interval{half: 1}
 	}
+
 	all := make([]float64, bins)
 	for u, v := range p.intervals {
-		size, weight := 1.0, 0.0
+		size := 1.0
+		weight := 0.0
 		for range b.power {
 			size *= v.half
 		}
+
 		for _, w := range importance[u*p.each:][:p.each] {
 			weight += w
 		}
+
 		num.AddScaled(all, weight*size*size, counts.Row(u))
 		p.sizes = append(p.sizes, size)
 	}
+
 	s, err := b.sample(domain, all, sharedPrior)
 	if err != nil {
 		return err
 	}
+
 	p.shared, _ = s.fit(p.series.Cols - 1)
 	gain := max(num.MaxAbs(p.shared), 0x1p-20)
 	for k := range p.shared {
 		p.shared[k] /= gain
 	}
+
 	for u := range p.sizes {
 		p.sizes[u] *= gain
 		num.AddScaled(p.series.Row(u), p.sizes[u], p.shared)
 	}
+
 	return nil
 }
 

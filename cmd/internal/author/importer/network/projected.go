@@ -63,19 +63,26 @@ func (s *search) sealProjected(ctx context.Context, t *inputs.Table) (*draft.Dra
 	if err := s.checkProjection(t.Client); err != nil {
 		return nil, err
 	}
+
 	// A failure must leave the search and the client as they are.
-	own, c := *s, *t.Client
-	own.network, own.domain = s.network.clone(), &domain{client: t.Client, sphere: true}
+	own := *s
+	c := *t.Client
+	own.network = s.network.clone()
+	own.domain = &domain{client: t.Client, sphere: true}
 	if own.Options.ChooseBits {
 		own.Options.AnswerBits = abi.AnswerBitsMax
 	}
+
 	own.network.sphere = publicSphere(s.x.Select(s.Known), c.Slots)
 	own.network.absorb(len(own.network.layers) > 1 && own.network.hasSpareColumn())
 	f, err := own.fitProjected(ctx)
 	if err != nil {
 		return nil, err
 	}
-	t.Client.Outside, t.Client.Extrapolates, t.Client.Projected = s.Options.Outside, true, true
+
+	t.Client.Outside = s.Options.Outside
+	t.Client.Extrapolates = true
+	t.Client.Projected = true
 	d, err := own.draft(ctx, t, f)
 	if errors.Is(err, spec.ErrModel) {
 		*t.Client = c
@@ -116,6 +123,7 @@ func publicSphere(x num.Grid, slots []inputs.Slot) *sphere {
 		}
 		s.Axes = append(s.Axes, math.Round(4*mean/unit)*unit/4, 1/unit)
 	}
+
 	s.scale(x)
 	return s
 }
@@ -133,28 +141,33 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 	case d != 0:
 		degrees = []int{d &^ 1}
 	}
+
 	var best *fitted
 	for _, degree := range degrees {
 		all := slices.Repeat([]int{degree}, s.network.curves())
 		if len(s.sets(all)) == 0 {
 			break
 		}
+
 		s.Options.Progress(fmt.Sprint("trying polynomials of degree ", degree))
 		f := s.projected(all)
 		scores, refused, err := s.answers(ctx, f)
 		if err != nil {
 			return nil, err
 		}
+
 		same := s.agreement(scores, refused)
 		if !same.Enough() || slices.Max(f.errors) > f.limit/2 {
 			continue
 		}
+
 		best = f
 		rough := func(n judge.NumberError) bool { return margin*n.Largest > n.Limit }
 		if !slices.ContainsFunc(same.Numbers, rough) {
 			break
 		}
 	}
+
 	if best == nil {
 		return nil, errInaccurate
 	}
@@ -166,12 +179,15 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 // both the values and the errors of the polynomials from layer to layer.
 func (s *search) projected(degrees []int) *fitted {
 	f := &fitted{degrees: degrees, sphere: s.network.sphere, gain: 1}
-	values, errs, sizes := map[string][]span{}, map[string][]span{}, map[string][]float64{}
+	values := map[string][]span{}
+	errs := map[string][]span{}
+	sizes := map[string][]float64{}
 	inherited := func(a num.Affine) []span {
 		sent := func(p num.Matrix) bool { return errs[p.Atom] == nil }
 		a.Parts = slices.DeleteFunc(slices.Clone(a.Parts), sent)
 		return s.domain.of(a, errs)
 	}
+
 	for i, l := range s.network.layers {
 		a := l.arguments[0].Scaled(sizes, []float64{1})
 		own := fittedLayer{kind: l.Kind, out: l.Out, arguments: []num.Affine{a}}
@@ -179,6 +195,7 @@ func (s *search) projected(degrees []int) *fitted {
 			for _, v := range s.domain.of(a, values) {
 				sizes[l.Out] = append(sizes[l.Out], max(v.reach()*sealedMargin, 0x1p-20))
 			}
+
 			own.arguments[0] = a.Scaled(nil, sizes[l.Out])
 			ends, _ := l.activation.at([]float64{-1, 1}) // A homogeneous function cannot fail.
 			var off span
@@ -188,12 +205,15 @@ func (s *search) projected(degrees []int) *fitted {
 				errs[l.Out] = append(errs[l.Out], e.scaled(-ends[0]).with(e.scaled(ends[1])).plus(off))
 			}
 		}
+
 		f.layers = append(f.layers, own)
 	}
+
 	f.boundScores(s.domain)
 	for _, e := range inherited(f.layers[len(f.layers)-1].arguments[0]) {
 		f.errors = append(f.errors, e.reach())
 	}
+
 	return f
 }
 
@@ -221,10 +241,14 @@ func (f *fitted) stateErrors(out draft.Deployment, slots []inputs.Slot) error {
 	if err != nil {
 		return err
 	}
-	m, centres, weights := out.Draft.Manifest, make([]float64, len(slots)), 0.0
+
+	m := out.Draft.Manifest
+	centres := make([]float64, len(slots))
+	weights := 0.0
 	for c, s := range slots {
 		centres[c] = (f.sphere.Axes[2*c] + math.Ldexp(s.Middle, -s.Shift)) * f.sphere.Axes[2*c+1]
 	}
+
 	// terms returns the size of the terms that a score's centres add, and at least its bound.
 	terms := func(score int, bound float64) float64 {
 		if len(f.layers) > 1 {
@@ -236,9 +260,11 @@ func (f *fitted) stateErrors(out draft.Deployment, slots []inputs.Slot) error {
 		}
 		return bound
 	}
+
 	if m.Inputs[0].Packing == abi.PackCoeffs {
 		weights = math.Ldexp(math.Sqrt(float64(len(slots)+1)), -1-m.Model.Tensors[0].Frac)
 	}
+
 	for k := range m.Outputs {
 		o := &m.Outputs[k]
 		at := slices.IndexFunc(noise.Outputs, func(n fhe.OutputNoise) bool { return n.Name == o.Name })
@@ -248,5 +274,6 @@ func (f *fitted) stateErrors(out draft.Deployment, slots []inputs.Slot) error {
 		}
 		o.ErrorPPM = int(math.Ceil(min(coarse(off/float64(o.Bound)*1e6), 1e6)))
 	}
+
 	return nil
 }

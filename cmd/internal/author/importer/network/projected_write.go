@@ -18,7 +18,8 @@ func (w *writer) separately(a num.Affine, dots bool) {
 		tensor := w.name("w")
 		w.put(tensor, p.Weights, offsetBits, p.Rows, p.Cols)
 		for r := range p.Rows {
-			result, in := w.name("r"), w.results[p.Atom]
+			result := w.name("r")
+			in := w.results[p.Atom]
 			row := recipe.Weights{Tensor: tensor, Offset: r * p.Cols}
 			var line recipe.Line = &recipe.Matrix{
 				Result: result, Weights: row, Rows: 1, Columns: p.Cols, A: in,
@@ -26,6 +27,7 @@ func (w *writer) separately(a num.Affine, dots bool) {
 			if dots {
 				line = &recipe.Weighted{Result: result, Do: recipe.Dot, Weights: row, Count: p.Cols, A: in}
 			}
+
 			w.lines = append(w.lines, line)
 			sums[r] = w.plus(sums[r], result)
 		}
@@ -37,7 +39,8 @@ func (w *writer) separately(a num.Affine, dots bool) {
 
 // projectedDots is [writer.dots] for a projected model.
 func (w *writer) projectedDots(f *fitted) {
-	a, largest := f.layers[0].arguments[0], []float64(nil)
+	a := f.layers[0].arguments[0]
+	largest := []float64(nil)
 	for _, p := range a.Parts {
 		largest = append(largest, num.MaxAbs(p.Weights))
 	}
@@ -53,10 +56,12 @@ func (w *writer) series(c []float64, of string, length int) string {
 	if len(c) <= abi.PolyDegreeMax+1 {
 		return w.weighted(recipe.Curve, c, of)
 	}
+
 	var half []float64
 	for pair := range slices.Chunk(c, 2) {
 		half = append(half, pair[0])
 	}
+
 	// giants[i] is T_(2^i) of the new argument, which T_2m = 2 T_m² - 1 gives.
 	giants := []string{w.weighted(recipe.Curve, []float64{0, 0, 1}, of)}
 	for len(half) > abi.PolyDegreeMax+1 && 1<<len(giants) < len(half) {
@@ -64,6 +69,7 @@ func (w *writer) series(c []float64, of string, length int) string {
 		minusOne := slices.Repeat([]float64{-1}, length)
 		giants = append(giants, w.weighted(recipe.Plus, minusOne, w.plus(square, square)))
 	}
+
 	return w.plus(w.divided(half, giants), w.weighted(recipe.Curve, []float64{0, c[1]}, of))
 }
 
@@ -73,14 +79,17 @@ func (w *writer) divided(c []float64, giants []string) string {
 	if len(c) <= abi.PolyDegreeMax+1 {
 		return w.weighted(recipe.Curve, c, giants[0])
 	}
+
 	k := bits.Len(uint(len(c)-1)) - 1
 	m := 1 << k
-	q, r := make([]float64, max(2, len(c)-m)), slices.Clone(c[:m])
+	q := make([]float64, max(2, len(c)-m))
+	r := slices.Clone(c[:m])
 	q[0] = c[m]
 	for j := 1; m+j < len(c); j++ {
 		q[j] = 2 * c[m+j]
 		r[m-j] -= c[m+j]
 	}
+
 	return w.plus(w.times(w.divided(q, giants), giants[k]), w.divided(r, giants))
 }
 

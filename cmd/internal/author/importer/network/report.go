@@ -18,7 +18,9 @@ import (
 // describe returns the plain description of a network's scores. Its weights have so many bits.
 func (s *search) describe(f *fitted, bits int) draft.Scores {
 	scores := f.decoding()
-	scores.Kind, scores.WeightBits, scores.Degrees = s.kind(s.Table.Client), bits, f.degrees
+	scores.Kind = s.kind(s.Table.Client)
+	scores.WeightBits = bits
+	scores.Degrees = f.degrees
 	return scores
 }
 
@@ -42,16 +44,19 @@ func (s *search) kind(c *inputs.Client) string {
 	if len(c.Words) > 0 {
 		return s.layers() + ", with counted words"
 	}
+
 	return s.layers()
 }
 
 // layers summarises the network's hidden layers for the report.
 func (s *search) layers() string {
-	curves, products := 0, 0
+	curves := 0
+	products := 0
 	for _, l := range s.network.layers {
 		curves += num.Bit(l.Kind == graph.StepCurve)
 		products += num.Bit(l.Kind == graph.StepProduct)
 	}
+
 	switch {
 	case curves+products == 0:
 		return "linear"
@@ -60,18 +65,21 @@ func (s *search) layers() string {
 	case curves == 1:
 		return "one layer with curves"
 	}
+
 	return fmt.Sprintf("%d layers with curves", curves)
 }
 
 // describeSeal adds the facts about a network to the description of its seal.
 func (s *search) describeSeal(d *draft.Draft, f *fitted) {
-	r, c := d.Report.Sealed, s.Table.Client
+	r := d.Report.Sealed
+	c := s.Table.Client
 	r.Linear = len(f.layers) == 1
 	if largest := num.MaxAbs(s.atCorners.Values); largest > 0 && num.Finite(largest) {
 		scores, _ := f.answers(s.corners)
 		num.AddScaled(scores.Values, -1, s.atCorners.Values)
 		r.Corners = num.MaxAbs(scores.Values) / largest
 	}
+
 	if f.errors != nil {
 		o := d.Manifest.Outputs
 		r.Error = r.Rounding + f.gain*float64(o[0].Bound)/1e6*float64(
@@ -79,7 +87,9 @@ func (s *search) describeSeal(d *draft.Draft, f *fitted) {
 		r.Public = append(r.Public, "each column's rough mean and deviation, and each category's share",
 			"each score's error, which follows the size of its weights")
 	}
-	units, weights := 0, 0
+
+	units := 0
+	weights := 0
 	var widths []string
 	for i, l := range f.layers {
 		if n := len(l.arguments[0].Offset); i < len(f.layers)-1 {
@@ -89,6 +99,7 @@ func (s *search) describeSeal(d *draft.Draft, f *fitted) {
 			weights += len(p.Weights)
 		}
 	}
+
 	switch {
 	case r.Linear:
 		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.Slots)+1
@@ -100,9 +111,11 @@ func (s *search) describeSeal(d *draft.Draft, f *fitted) {
 		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
 		r.CopyAnswers = report.Roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].Offset))
 	}
+
 	if s.network == nil || s.Judge.Ending.Bias != nil {
 		r.Public = append(r.Public, "the offsets of the scores")
 	}
+
 	r.Public = append(r.Public, "the size of the weights as powers of two")
 }
 
@@ -113,7 +126,9 @@ func (f *fitted) costs() []spec.Layer {
 			return nil
 		}
 	}
-	out, level := make([]spec.Layer, len(f.layers)), 0
+
+	out := make([]spec.Layer, len(f.layers))
+	level := 0
 	for i, l := range slices.Backward(f.layers) {
 		level += l.depth() + 1
 		shape := l.arguments[0].Shape
@@ -123,6 +138,7 @@ func (f *fitted) costs() []spec.Layer {
 		makes := strings.ReplaceAll(fmt.Sprint(shape), " ", "x")
 		out[i] = spec.Layer{Makes: strings.Trim(makes, "[]"), Level: level}
 	}
+
 	return out
 }
 

@@ -26,7 +26,8 @@ type span struct{ low, high float64 }
 func (s span) plus(t span) span { return span{s.low + t.low, s.high + t.high} }
 
 func (s span) scaled(by float64) span {
-	a, b := float64(s.low*by), float64(s.high*by)
+	a := float64(s.low * by)
+	b := float64(s.high * by)
 	return span{min(a, b), max(a, b)}
 }
 
@@ -91,10 +92,12 @@ func (p *contribution) add(kind inputs.SlotKind, values span, w float64) {
 			p.instead = new(point(w))
 		}
 		*p.instead = p.instead.with(point(w))
+
 	case inputs.SlotTerm:
 		p.terms = p.terms.with(point(w))
 		p.squares[num.Bit(w > 0)] += float64(w * w)
 		fallthrough
+
 	case inputs.SlotNumber, inputs.SlotSquare:
 		p.sum = p.sum.plus(values.scaled(w))
 	}
@@ -120,7 +123,9 @@ func (d *domain) product(m num.Matrix) []span {
 	for _, w := range c.Words {
 		norms[w.Column] = w.Norm
 	}
-	out, parts := make([]span, m.Rows), make([]contribution, len(c.Columns))
+
+	out := make([]span, m.Rows)
+	parts := make([]contribution, len(c.Columns))
 	weights := make([]float64, len(c.Slots))
 	for r := range out {
 		columns, row := m.Row(r)
@@ -132,13 +137,16 @@ func (d *domain) product(m num.Matrix) []span {
 			}
 			weights[i] = w
 		}
+
 		for i, s := range c.Slots {
 			parts[s.Column].add(s.Kind, d.spans[i], weights[i])
 		}
+
 		for i := range parts {
 			out[r] = out[r].plus(parts[i].total(norms[i]))
 		}
 	}
+
 	return out
 }
 
@@ -148,24 +156,29 @@ func (d *domain) of(a num.Affine, atoms map[string][]span) []span {
 	for r, v := range a.Offset {
 		out[r] = point(v)
 	}
+
 	squares := make([]float64, len(out))
 	for _, p := range a.Parts {
 		if d.sphere && (p.Atom == split.ClientVector || p.Atom == factorAtom) {
 			p.Each(func(row, _ int, w *float64) { squares[row] += float64(*w * *w) })
 			continue
 		}
+
 		if p.Atom == split.ClientVector {
 			for r, s := range d.product(p) {
 				out[r] = out[r].plus(s)
 			}
 			continue
 		}
+
 		values := atoms[p.Atom]
 		p.Each(func(row, col int, w *float64) { out[row] = out[row].plus(values[col].scaled(*w)) })
 	}
+
 	for r, sum := range squares {
 		out[r] = out[r].plus(span{-1, 1}.scaled(math.Sqrt(sum)))
 	}
+
 	return out
 }
 
@@ -223,6 +236,7 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 			!slices.ContainsFunc(values, func(s span) bool { return !(s.reach() <= limit) })
 		return values
 	}
+
 	for _, l := range f.layers {
 		values := d.of(l.arguments[0], atoms)
 		switch {
@@ -230,17 +244,20 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 			for _, s := range values {
 				reach = max(reach, s.reach())
 			}
+
 		case l.kind == graph.StepProduct:
 			within(values, draft.FactorMax)
 			for i, s := range within(d.of(l.arguments[1], atoms), draft.FactorMax) {
 				values[i] = values[i].times(s)
 			}
+
 		case d.sphere: // The arguments of all units fill the interval.
 			values = slices.Repeat([]span{image(l.series, span{-1, 1})}, len(within(values, 1)))
 		case len(l.series) > 0:
 			for i, s := range within(values, 1) {
 				values[i] = image(l.series, s)
 			}
+
 		default:
 			for i, s := range within(values, fhe.CurveBound) {
 				values[i] = image(l.unitSeries(i), s.scaled(1.0/fhe.CurveBound))
@@ -248,6 +265,7 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 		}
 		atoms[l.out] = values
 	}
+
 	return reach, inside
 }
 
@@ -302,11 +320,13 @@ func (e *examples) corners(rows num.Grid) (x, scores num.Grid, err error) {
 			}
 		}
 	}
+
 	atoms := (*sphere)(nil).atoms(x)
 	for atom, p := range e.products {
 		atoms[atom] = num.NewGrid(x.Rows, p.Rows)
 		atoms[atom].AddMatrix(x, p)
 	}
+
 	scores, err = e.exact(atoms)
 	return x, scores, err
 }

@@ -30,12 +30,15 @@ func (a *axis) scan(of func(inputs.Cell) float64) *scan {
 	for i := range points + 1 {
 		x = append(x, float32(a.col.Low+float64((a.col.High-a.col.Low)*float64(i)/points)))
 	}
+
 	for _, code := range a.col.Codes {
 		x = append(x, float32(code))
 	}
+
 	if a.col.Low == a.col.High { // A line needs a second point.
 		x = append(x, float32(a.col.Low+max(1, math.Abs(a.col.Low))))
 	}
+
 	slices.Sort(x)
 	s := &scan{}
 	for _, v := range slices.Compact(x) {
@@ -44,6 +47,7 @@ func (a *axis) scan(of func(inputs.Cell) float64) *scan {
 			s.x, s.y = append(s.x, v), append(s.y, y)
 		}
 	}
+
 	return s
 }
 
@@ -53,6 +57,7 @@ func (s *scan) line() (slope, offset float64, ok bool) {
 	if last < 1 {
 		return 0, 0, false
 	}
+
 	slope = (s.y[last] - s.y[0]) / (float64(s.x[last]) - float64(s.x[0]))
 	offset = s.y[0] - float64(slope*float64(s.x[0]))
 	tolerance := num.Tolerance * num.MaxAbs(s.y)
@@ -61,6 +66,7 @@ func (s *scan) line() (slope, offset float64, ok bool) {
 			return 0, 0, false
 		}
 	}
+
 	return slope, offset, true
 }
 
@@ -86,27 +92,33 @@ func (s *search) hiddenSlots(
 	t *inputs.Table,
 ) (axes []*axis, hidden map[*axis][]hiddenSlot, err error) {
 	c := t.Client
-	slots, hidden := c.Slots, make(map[*axis][]hiddenSlot)
+	slots := c.Slots
+	hidden = make(map[*axis][]hiddenSlot)
 	for i, own := range slots {
 		g, err := c.FunctionOf(own.Column)
 		if err != nil {
 			return nil, nil, err
 		}
+
 		f := c.Columns[own.Column].Formula
 		if g.IsIdentity() || f.Indicates() {
 			continue
 		}
+
 		at := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.Source })
 		if at < 0 {
 			at, axes = len(axes), append(axes, newAxis(t, s.Known, g.Source))
 		}
+
 		h := hiddenSlot{index: i, formula: f}
 		h.of = func(v inputs.Cell) float64 { return slotElement(own, g.At(v), slots) }
 		if axes[at].col.Numeric() {
 			h.scan = axes[at].scan(h.of)
 		}
+
 		hidden[axes[at]] = append(hidden[axes[at]], h)
 	}
+
 	return axes, hidden, nil
 }
 
@@ -135,6 +147,7 @@ func (s *search) conceal(t *inputs.Table) error {
 	if err != nil || len(axes) == 0 {
 		return err
 	}
+
 	r := &rewriting{slots: len(c.Slots)}
 	r.keep(c.Slots, hidden)
 	var stepped []*axis
@@ -147,12 +160,14 @@ func (s *search) conceal(t *inputs.Table) error {
 			s.ranged = a.col.Name
 		}
 	}
+
 	const stepsPerColumn = 128
 	r.to = newGrids(stepped).choose(r.to, min(stepsPerColumn*len(stepped), spec.GridMax/2))
 	for _, a := range stepped {
 		cells := a.cells()
 		for _, h := range hidden[a] {
-			values, row := make([]float64, len(cells)), make([]float64, len(r.to))
+			values := make([]float64, len(cells))
+			row := make([]float64, len(r.to))
 			for k, v := range cells {
 				values[k] = h.of(v)
 			}
@@ -162,6 +177,7 @@ func (s *search) conceal(t *inputs.Table) error {
 			}
 		}
 	}
+
 	if slices.ContainsFunc(r.to, func(s inputs.Slot) bool { return s.Kind == inputs.SlotStep }) {
 		s.ranged = cmp.Or(s.ranged, stepped[0].col.Name)
 		s.Judge.Notes = append(s.Judge.Notes, fmt.Sprintf("the first steps (%s) have trained "+
@@ -173,6 +189,7 @@ func (s *search) conceal(t *inputs.Table) error {
 				"additive=True to Python's export, or import the model as PMML or as a table of bins")
 		}
 	}
+
 	r.apply(s.network)
 	c.Send(r.to)
 	return nil
@@ -201,6 +218,7 @@ func (r *rewriting) keep(slots []inputs.Slot, hidden map[*axis][]hiddenSlot) {
 			gone[h.index] = true
 		}
 	}
+
 	for i, s := range slots {
 		if gone[i] {
 			continue
@@ -220,13 +238,18 @@ func (r *rewriting) addAffine(c *inputs.Client, a *axis, hidden []hiddenSlot) bo
 		_, _, ok := h.scan.line()
 		return !ok
 	}
+
 	if _, ok := a.col.Sentinel(); ok || !a.col.Ranged() || slices.ContainsFunc(hidden, curved) {
 		return false
 	}
-	number, first := c.NumberSlot(a.column), len(r.to)
-	if r.to = append(r.to, number); a.optional() {
+
+	number := c.NumberSlot(a.column)
+	first := len(r.to)
+	r.to = append(r.to, number)
+	if a.optional() {
 		r.to = append(r.to, inputs.Slot{Kind: inputs.SlotEmpty, Column: a.column})
 	}
+
 	for _, h := range hidden {
 		slope, offset, _ := h.scan.line()
 		r.constants[h.index] = float64(slope*number.Middle) + offset
@@ -235,6 +258,7 @@ func (r *rewriting) addAffine(c *inputs.Client, a *axis, hidden []hiddenSlot) bo
 			r.add(h.index, first+1, h.of(inputs.Cell{Number: math.NaN()})-r.constants[h.index])
 		}
 	}
+
 	return true
 }
 
@@ -246,6 +270,7 @@ func (r *rewriting) apply(n *network) {
 				if p.Atom != split.ClientVector {
 					continue
 				}
+
 				out := num.Matrix{Atom: split.ClientVector, Rows: p.Rows}.Widened(len(r.to))
 				p.Each(func(row, col int, w *float64) {
 					a.Offset[row] += float64(*w * r.constants[col])
@@ -253,6 +278,7 @@ func (r *rewriting) apply(n *network) {
 						out.Weights[row*out.Cols+to.slot] += float64(*w * to.weight)
 					}
 				})
+
 				a.Parts[i] = out
 			}
 		}

@@ -48,11 +48,13 @@ func newAxis(t *inputs.Table, known []int, at int) *axis {
 	if v, ok := a.col.Sentinel(); ok {
 		a.sentinels = []float32{float32(v)}
 	}
+
 	for _, row := range known {
 		if v := t.Rows[row][at].Number; num.Finite(v) {
 			a.values = append(a.values, float32(v))
 		}
 	}
+
 	slices.Sort(a.values)
 	a.distinct = slices.Compact(slices.Clone(a.values))
 	for digits := 0; digits <= 6 && a.resolution == 0 && len(a.values) > 0; digits++ {
@@ -62,6 +64,7 @@ func newAxis(t *inputs.Table, known []int, at int) *axis {
 			a.resolution = 1 / unit
 		}
 	}
+
 	return a
 }
 
@@ -83,10 +86,12 @@ func (a *axis) slots() (out []inputs.Slot) {
 	for _, v := range a.col.Values[min(1, len(a.col.Values)):] {
 		out = append(out, inputs.Slot{Kind: inputs.SlotValue, Column: a.column, Value: v})
 	}
+
 	for _, edge := range a.edges {
 		out = append(out,
 			inputs.Slot{Kind: inputs.SlotStep, Column: a.column, Edge: edge, Reached: a.reached})
 	}
+
 	if a.optional() {
 		out = append(out, inputs.Slot{Kind: inputs.SlotEmpty, Column: a.column})
 	}
@@ -98,10 +103,12 @@ func (a *axis) cells() (out []inputs.Cell) {
 	for _, v := range a.col.Values {
 		out = append(out, inputs.Cell{Text: v})
 	}
+
 	for k := 0; a.col.Numeric() && k <= len(a.edges); k++ {
 		typical, _ := a.typical(a.edges, k)
 		out = append(out, inputs.Cell{Number: float64(typical)})
 	}
+
 	if a.optional() {
 		out = append(out, inputs.Cell{Number: math.NaN()})
 	}
@@ -125,10 +132,13 @@ func (a *axis) addFunction(row, values []float64, by float64) float64 {
 // with the column's range, or else a little beyond its edge.
 func (a *axis) ends(edges []float32, k int) (low, high float32) {
 	room := float32(num.RoundStep(a.col.High - a.col.Low))
-	if low = min(num.Before(float32(a.col.Low)), edges[0]-room); k > 0 {
+	low = min(num.Before(float32(a.col.Low)), edges[0]-room)
+	if k > 0 {
 		low = edges[k-1]
 	}
-	if high = max(float32(a.col.High), edges[len(edges)-1]+room); k < len(edges) {
+
+	high = max(float32(a.col.High), edges[len(edges)-1]+room)
+	if k < len(edges) {
 		high = edges[k]
 	}
 	return low, high
@@ -139,10 +149,13 @@ func (a *axis) ends(edges []float32, k int) (low, high float32) {
 func (a *axis) typical(edges []float32, k int) (v float32, only bool) {
 	const several = 3
 	low, high := a.ends(edges, k)
-	if only = float64(high)-float64(low) <= 1.01*a.resolution; only && a.reached {
+	only = float64(high)-float64(low) <= 1.01*a.resolution
+	if only && a.reached {
 		return num.After(low), true
 	}
-	from, to := atMost(a.values, low), atMost(a.values, high)
+
+	from := atMost(a.values, low)
+	to := atMost(a.values, high)
 	switch {
 	case only:
 		return high, true
@@ -153,6 +166,7 @@ func (a *axis) typical(edges []float32, k int) (v float32, only bool) {
 	case k == len(edges):
 		return num.After(low), false
 	}
+
 	return max(low/2+high/2, num.After(low)), false
 }
 
@@ -213,6 +227,7 @@ func (a *axis) ladder() *ladder {
 			}
 		}
 	}
+
 	return k
 }
 
@@ -236,12 +251,14 @@ func (a *axis) grid(step, growth float64) []float32 {
 		if size := math.Abs(x) * growth; growth > 0 && (size < by || size >= 2*by) {
 			by = max(step, roundBelow(max(size, step)))
 		}
-		if x = math.Floor(x/by+1e-6) + float64(num.Bit(points != nil)); len(points) == spec.GridMax {
+		x = math.Floor(x/by+1e-6) + float64(num.Bit(points != nil))
+		if len(points) == spec.GridMax {
 			return nil
 		}
 		x *= by
 		points = append(points, x)
 	}
+
 	var edges []float32
 	for _, x := range slices.Concat(points, a.outer(), a.col.Codes) {
 		edge := float32(math.Round(x/step*1e3) / 1e3 * step)
@@ -250,9 +267,11 @@ func (a *axis) grid(step, growth float64) []float32 {
 		}
 		edges = append(edges, num.Writable(edge))
 	}
+
 	for _, v := range a.sentinels {
 		edges = append(edges, num.Writable(num.Before(v)), num.Writable(v))
 	}
+
 	slices.Sort(edges)
 	return slices.Compact(edges)
 }
@@ -293,13 +312,16 @@ func (g *grids) choose(slots []inputs.Slot, total int) []inputs.Slot {
 	for _, a := range g.axes {
 		total -= max(len(a.col.Values)-1, num.Bit(a.optional()))
 	}
+
 	refine(g.ladders, 0, total)
 	ladders := g.ladders
 	for _, a := range g.axes {
 		if a.col.Numeric() {
-			a.edges, ladders = ladders[0].edges[ladders[0].level], ladders[1:]
+			a.edges = ladders[0].edges[ladders[0].level]
+			ladders = ladders[1:]
 		}
 		a.first, slots = len(slots), append(slots, a.slots()...)
 	}
+
 	return slots
 }

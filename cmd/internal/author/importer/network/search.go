@@ -53,11 +53,13 @@ func (s *search) candidates(ctx context.Context, e *examples) (good, short []can
 		if err != nil {
 			return nil, nil, err
 		}
+
 		if !c.same.Enough() {
 			short = append(short, c)
 		} else if good = append(good, c); s.ample(c) {
 			return append([]candidate{c}, byLoss(good[:len(good)-1])...), short, nil
 		}
+
 		next = s.raised(c.degrees)
 		if len(good) > 0 {
 			next = slices.DeleteFunc(next, func(d []int) bool { return !s.affordable(good[0].degrees, d) })
@@ -79,6 +81,7 @@ func (s *search) ample(c candidate) bool {
 	if negligible(c.same) {
 		return true
 	}
+
 	next := s.raised(c.degrees)
 	cheap := len(next) > 0 && perUnit(slices.Max(next[0]))
 	if cheap && s.ring(next[0]) == s.ring(c.degrees) {
@@ -87,6 +90,7 @@ func (s *search) ample(c candidate) bool {
 	if slices.ContainsFunc(c.same.Numbers, func(n judge.NumberError) bool { return n.Over > 0 }) {
 		return false
 	}
+
 	if !cheap && len(c.same.Numbers) > 0 && s.Judge.Labels != nil && s.Judge.Ending.Shares() {
 		return c.same.NumberExcess() <= excessMax
 	}
@@ -118,6 +122,7 @@ func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate
 		best  *approximation
 		atoms []map[string]num.Grid
 	)
+
 	for _, degrees := range lists {
 		s.Options.Progress("fitting polynomials of degree " + strings.Trim(fmt.Sprint(degrees), "[]"))
 		a, own, err := e.approximate(ctx, degrees)
@@ -125,17 +130,21 @@ func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate
 			return candidate{}, err
 		}
 		if best == nil || a.loss < best.loss {
-			best, atoms = a, own
+			best = a
+			atoms = own
 		}
 	}
+
 	best, err := best.trained(ctx, atoms)
 	if err != nil {
 		return candidate{}, err
 	}
+
 	c := candidate{fitted: best.finish(s.network), quality: best.quality}
 	if s.domain != nil {
 		c.boundScores(s.domain)
 	}
+
 	scores, refused, err := s.answers(ctx, c.fitted)
 	s.blur(c.fitted, scores)
 	c.same = s.agreement(scores, refused)
@@ -148,6 +157,7 @@ func (s *search) answers(ctx context.Context, f *fitted) (all num.Grid, refused 
 		if err := ctx.Err(); err != nil {
 			return num.Grid{}, nil, err
 		}
+
 		scores, outside := f.answers(s.x.Select(rows))
 		all = num.Grid{
 			Rows: all.Rows + scores.Rows, Cols: scores.Cols, Values: append(all.Values, scores.Values...),
@@ -167,6 +177,7 @@ func (s *search) agreement(scores num.Grid, refused []bool) judge.Agreement {
 			answered, rows = append(answered, i), append(rows, row)
 		}
 	}
+
 	a := s.Judge.Compare(scores.Select(answered), rows)
 	a.Rows, a.Differ = len(refused), a.Differ+len(refused)-len(rows)
 	a.Share *= float64(len(rows)) / float64(max(1, a.Rows))

@@ -65,6 +65,7 @@ func (n *network) absorb(inline bool) {
 			if first >= 0 {
 				a.Parts[first] = n.sphere.absorb(a.Parts[first], a.Offset)
 			}
+
 			bias := a.Offset
 			a.Offset = make([]float64, len(bias))
 			switch {
@@ -102,11 +103,13 @@ func (n *network) axes(x num.Grid) []float64 {
 			p.Each(func(_, col int, w *float64) { axes[2*col+1] += float64(*w * *w) })
 		}
 	}
+
 	means, deviations := num.Moments([]num.Grid{x})
 	for c, mean := range means {
 		step := math.Ldexp(1, num.ShiftFor(deviations[c]/2))
 		axes[2*c], axes[2*c+1] = math.Round(mean/step)*step, math.Sqrt(axes[2*c+1])
 	}
+
 	return axes
 }
 
@@ -120,12 +123,14 @@ func (s *sphere) scale(x num.Grid) {
 			squares[i] += float64(u * u)
 		}
 	}
+
 	slices.Sort(squares)
 	// If most rows lie at the centre, the others decide.
 	typical := max(squares[x.Rows/2], squares[x.Rows-1-x.Rows/16]/64)
 	if typical == 0 {
 		typical = 1
 	}
+
 	gain := math.Sqrt(report.TypicalSquares / coarse(typical))
 	for c := range x.Cols {
 		weight := strconv.FormatFloat(s.Axes[2*c+1]*gain, 'e', 1, 64)
@@ -136,7 +141,8 @@ func (s *sphere) scale(x num.Grid) {
 // enlarge chooses the radius at which most rows just fit into [-1, 1]. The elements of a long
 // vector would otherwise be small, and lose more to noise.
 func (s *sphere) enlarge(x num.Grid) {
-	projected, largest := s.atoms(x)[split.ClientVector], make([]float64, x.Rows)
+	projected := s.atoms(x)[split.ClientVector]
+	largest := make([]float64, x.Rows)
 	for i := range largest {
 		largest[i] = num.MaxAbs(projected.Row(i))
 	}
@@ -158,7 +164,8 @@ func (s *sphere) absorb(p num.Matrix, bias []float64) num.Matrix {
 // declare adds the projection to a draft. Decoding has no access to the request, so the factor goes
 // to the node as an input and comes back as an output, which is the result echo.
 func (s *sphere) declare(d *draft.Draft, echo string) {
-	m, r := d.Manifest, d.Recipe
+	m := d.Manifest
+	r := d.Recipe
 	m.Inputs = append(m.Inputs, abi.Input{
 		Name: draft.FactorVector, Packing: abi.PackSlots, Length: 1, Bound: 1,
 	})
@@ -177,10 +184,12 @@ func (s *sphere) atoms(x num.Grid) map[string]num.Grid {
 	if s == nil {
 		return map[string]num.Grid{split.ClientVector: x, factorAtom: factors}
 	}
+
 	projected := num.NewGrid(x.Rows, len(s.Axes)/2)
 	for i := range x.Rows {
 		copy(projected.Row(i), x.Row(i))
 		factors.Values[i] = follow.Project((*recipe.Sphere)(s), projected.Row(i))
 	}
+
 	return map[string]num.Grid{split.ClientVector: projected, factorAtom: factors}
 }

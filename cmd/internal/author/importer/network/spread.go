@@ -28,7 +28,8 @@ func (f *fitted) spreads(slots int) int {
 						cols = slots
 					}
 					if i >= count && p.Rows > abi.VectorLengthMax/cols {
-						count, again = i+1, true
+						count = i + 1
+						again = true
 					}
 				}
 			}
@@ -57,13 +58,16 @@ func (w *writer) spread(a num.Affine, to layout) string {
 			sum = w.plus(sum, w.affine(num.Affine{Parts: []num.Matrix{p}}))
 			continue
 		}
+
 		d := diagonalsOf(p, w.layouts[p.Atom], to)
 		part := w.diagonals(d, w.results[p.Atom], to)
 		for by := to.period; by < d.from.period; by *= 2 {
 			part = w.plus(part, w.rotated(part, by))
 		}
+
 		sum = w.plus(sum, part)
 	}
+
 	if num.MaxAbs(a.Offset) == 0 {
 		return sum
 	}
@@ -80,21 +84,25 @@ func withoutFactor(a num.Affine) num.Affine {
 
 // diagonals writes the sum of the products of the rotations of x with their diagonals.
 func (w *writer) diagonals(d diagonals, x string, to layout) string {
-	s, m := d.steps(), d.from.period
+	s := d.steps()
+	m := d.from.period
 	rotations := slices.Sorted(maps.Keys(d.by))
 	slices.SortStableFunc(rotations, func(a, b int) int {
 		_, p := s.split(a, m)
 		_, q := s.split(b, m)
 		return q - p
 	})
+
 	tensor := w.name("w")
 	weights := make([]float64, len(rotations)*to.length)
-	total, last := "", 0
+	total := ""
+	last := 0
 	for i, rotation := range rotations {
 		baby, giant := s.split(rotation, m)
 		if total != "" && giant != last {
 			total = w.rotated(total, last-giant)
 		}
+
 		last = giant
 		line := weights[i*to.length:][:to.length]
 		for _, c := range d.by[rotation] {
@@ -102,13 +110,16 @@ func (w *writer) diagonals(d diagonals, x string, to layout) string {
 				line[(at+giant)&(to.length-1)] = c.weight
 			}
 		}
+
 		product := w.name("r")
 		w.lines = append(w.lines, &recipe.Weighted{
 			Result: product, Do: recipe.Scale, Count: to.length, A: w.rotated(x, baby),
 			Weights: recipe.Weights{Tensor: tensor, Offset: i * to.length},
 		})
+
 		total = w.plus(total, product)
 	}
+
 	w.put(tensor, weights, w.bits, len(rotations), to.length)
 	return w.rotated(total, last)
 }

@@ -19,6 +19,7 @@ func (n *network) squares(c *inputs.Client) {
 		}
 		kept = append(kept, *l)
 	}
+
 	n.layers = kept
 	for _, l := range n.layers {
 		for _, a := range l.arguments {
@@ -36,12 +37,16 @@ func readsSingleSlots(a num.Affine, c *inputs.Client) bool {
 	if len(a.Parts) != 1 || a.Parts[0].Atom != split.ClientVector {
 		return false
 	}
-	single, last := true, -1
+
+	single := true
+	last := -1
 	a.Parts[0].Each(func(row, col int, w *float64) {
 		if *w != 0 {
-			single, last = single && row != last && c.Slots[col].Kind == inputs.SlotNumber, row
+			single = single && row != last && c.Slots[col].Kind == inputs.SlotNumber
+			last = row
 		}
 	})
+
 	return single
 }
 
@@ -55,12 +60,14 @@ func sendSquares(c *inputs.Client, a num.Affine, factor float64) num.Affine {
 			place[s.Of] = i
 		}
 	}
+
 	for i, s := range c.Slots[:p.Cols] {
 		if s.Kind == inputs.SlotNumber && place[i] == 0 {
 			place[i] = len(c.Slots)
 			c.Slots = append(c.Slots, inputs.Slot{Kind: inputs.SlotSquare, Column: s.Column, Of: i})
 		}
 	}
+
 	out := num.Affine{Offset: make([]float64, len(a.Offset))}
 	m := num.Matrix{Atom: split.ClientVector, Rows: p.Rows, Cols: len(c.Slots)}
 	m.Weights = make([]float64, m.Rows*m.Cols)
@@ -73,6 +80,7 @@ func sendSquares(c *inputs.Client, a num.Affine, factor float64) num.Affine {
 			}
 		}
 	}
+
 	out.Parts = []num.Matrix{m}
 	return out
 }
@@ -100,9 +108,11 @@ func (n *network) replace(layer int, by num.Affine) {
 					parts = append(parts, p)
 				}
 			}
+
 			if num.MaxAbs(sum.Weights) > 0 {
 				parts = append([]num.Matrix{sum}, parts...)
 			}
+
 			a.Parts = parts
 		}
 	}

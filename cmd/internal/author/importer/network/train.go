@@ -81,6 +81,7 @@ func (a *approximation) trained(
 	if err := a.settle(ctx); err != nil || a.loss <= 2*before {
 		return a, err
 	}
+
 	a, _, err := a.examples.approximate(ctx, a.degrees)
 	if err != nil {
 		return nil, err
@@ -99,6 +100,7 @@ func (a *approximation) train(ctx context.Context, atoms []map[string]num.Grid) 
 		t.backward(a.examples.batches[step%len(a.examples.batches)])
 		t.update(rate * min(float64(step+1)/warmUp, 1) * float64(steps-step) / float64(steps))
 	}
+
 	return nil
 }
 
@@ -116,36 +118,44 @@ func newTrainer(a *approximation, atoms []map[string]num.Grid) (t *trainer, work
 		t.spreads[atom] = math.Sqrt(num.Dot(deviations, deviations))
 		return deviations
 	}
+
 	describe(factorAtom)
 	for _, l := range a.layers {
 		var s layerState
 		for _, argument := range l.arguments {
 			weights := make([]*adam, len(argument.Parts))
 			for i, p := range argument.Parts {
-				if work += len(p.Weights); !p.Sparse() && t.spreads[p.Atom] > 0 {
+				work += len(p.Weights)
+				if !p.Sparse() && t.spreads[p.Atom] > 0 {
 					weights[i] = newAdam(len(p.Weights))
 				}
 			}
 			s.offsets = append(s.offsets, newAdam(len(argument.Offset)))
 			s.weights = append(s.weights, weights)
 		}
+
 		if l.Kind != graph.StepScores {
 			s.sizes = describe(l.Out)
 		}
+
 		if p := l.curve; p != nil {
-			if work += 2 * p.each * len(p.series.Values); p.shared == nil && !a.examples.fixes(l.Out) {
+			work += 2 * p.each * len(p.series.Values)
+			if p.shared == nil && !a.examples.fixes(l.Out) {
 				s.series = newAdam(len(p.series.Values))
 			}
 		}
+
 		t.layers = append(t.layers, s)
 	}
+
 	return t, work
 }
 
 // backward computes the gradients for a batch.
 func (t *trainer) backward(b batch) {
 	atoms, z := t.forward(b)
-	scores, factors := z[len(z)-1][0], atoms[factorAtom]
+	scores := z[len(z)-1][0]
+	factors := atoms[factorAtom]
 	scores.DivideRows(factors)
 	_, last := t.examples.goal.gradient(scores, b.scores)
 	last.DivideRows(factors)
@@ -153,8 +163,10 @@ func (t *trainer) backward(b batch) {
 	for _, l := range t.approximation.layers[:len(z)-1] {
 		byAtom[l.Out] = num.NewGrid(scores.Rows, atoms[l.Out].Cols)
 	}
+
 	for i, l := range slices.Backward(t.approximation.layers) {
-		s, byArgument := t.layers[i], []num.Grid{last}
+		s := t.layers[i]
+		byArgument := []num.Grid{last}
 		switch l.Kind {
 		case graph.StepCurve:
 			byArgument = []num.Grid{l.curve.backward(z[i][0], byAtom[l.Out], s.series)}
@@ -162,6 +174,7 @@ func (t *trainer) backward(b batch) {
 			byArgument = []num.Grid{byAtom[l.Out].Times(z[i][1]), byAtom[l.Out].Times(z[i][0])}
 		case graph.StepScores:
 		}
+
 		for k, g := range byArgument {
 			for row := range g.Rows {
 				num.AddScaled(s.offsets[k].gradient, 1, g.Row(row))
@@ -191,7 +204,8 @@ func addOuter(weights []float64, g, x num.Grid) {
 // of the coefficients to series unless it is nil.
 func (p *polynomials) backward(z, g num.Grid, series *adam) num.Grid {
 	n := p.series.Cols
-	t, slopes := make([]float64, n), make([]float64, n+1)
+	t := make([]float64, n)
+	slopes := make([]float64, n+1)
 	// Arguments that drift into the margin of their interval are pushed back.
 	push := pushBack * math.Sqrt(num.Dot(g.Values, g.Values)/float64(len(g.Values)))
 	for u, v := range p.intervals {
@@ -213,6 +227,7 @@ func (p *polynomials) backward(z, g num.Grid, series *adam) num.Grid {
 			}
 		}
 	}
+
 	return g
 }
 
@@ -227,6 +242,7 @@ func (t *trainer) update(rate float64) {
 		if t.examples.domain != nil && l.Kind != graph.StepScores { // Its intervals rest on the weights.
 			continue
 		}
+
 		for k, argument := range l.arguments {
 			for at, p := range argument.Parts {
 				if w := s.weights[k][at]; w != nil {

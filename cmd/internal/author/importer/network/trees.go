@@ -89,6 +89,7 @@ func (s *search) placeTrees(
 			why = ", because " + p.What
 			break
 		}
+
 		slots := t.Client.Slots
 		d, err = s.evaluateTrees(ctx, e, t)
 		if err == nil && !d.Manifest.NeedsRerun() || err != nil && !errors.Is(err, spec.ErrModel) {
@@ -96,7 +97,9 @@ func (s *search) placeTrees(
 				small.leaves, small.depth)
 			return d, fmt.Sprintf(onNode, spec.EdgesModel, why, "their thresholds"), err
 		}
-		t.Client.Slots, why = slots, ", because a node cannot evaluate them with a proven precision"
+
+		t.Client.Slots = slots
+		why = ", because a node cannot evaluate them with a proven precision"
 	}
 	d, err = s.walkTrees(ctx, e, t)
 	return d, fmt.Sprintf(onClient, why), err

@@ -21,6 +21,7 @@ func (s *search) roundThresholds(
 		ladders []*ladder
 		best    judge.Agreement
 	)
+
 	asked := thresholdsOf(e, t.Client)
 	for at := range t.Client.Columns {
 		if asked[at] != nil {
@@ -28,6 +29,7 @@ func (s *search) roundThresholds(
 				newLadder(t, known, at, asked[at], e.Reaches[ensemble.Feature{Column: at}]))
 		}
 	}
+
 	for i, slots := range []int{256, 512, 1024} {
 		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.Leaves))
 		rounded := withLadders(e, ladders)
@@ -39,6 +41,7 @@ func (s *search) roundThresholds(
 			best = same
 		}
 	}
+
 	return nil, best.Refusal(judge.NumberMargin)
 }
 
@@ -49,19 +52,24 @@ func withLadders(e *ensemble.Ensemble, ladders []*ladder) *ensemble.Ensemble {
 	for i, t := range e.Trees {
 		out.Trees[i] = slices.Clone(t)
 	}
+
 	for q := range out.Branches {
 		at := slices.IndexFunc(ladders, func(k *ladder) bool { return k.column == q.Column })
 		if at < 0 {
 			continue
 		}
-		values, edges := ladders[at].values, ladders[at].edges[ladders[at].level]
+
+		values := ladders[at].values
+		edges := ladders[at].edges[ladders[at].level]
 		q.Thresholds = slices.Clone(q.Thresholds)
 		for i, edge := range q.Thresholds {
 			nearest, _ := substitute(values, edges, edge)
 			q.Thresholds[i] = edges[nearest]
 		}
+
 		slices.Sort(q.Thresholds)
 	}
+
 	return &out
 }
 
@@ -83,13 +91,16 @@ func evenEdges(c *inputs.Column, most int, share float64) []float32 {
 		}
 		step *= more
 	}
+
 	if c.Whole {
 		step = max(step, 1)
 	}
+
 	var out []float32
 	for k := math.Ceil(c.Low / step); k*step < c.Low+span; k++ {
 		out = append(out, float32(num.RoundTo(k*step, step)))
 	}
+
 	if len(out) == 0 {
 		out = []float32{float32(c.Low)}
 	}
@@ -105,19 +116,24 @@ func refine(ladders []*ladder, rows, total int) {
 	}
 	for {
 		var best *ladder
-		to, gain := 0, gainMin*float64(rows)
+		to := 0
+		gain := gainMin * float64(rows)
 		for _, k := range ladders {
 			for level := range k.edges {
 				more := len(k.edges[level]) - len(k.edges[k.level])
 				saved := (k.wrong[k.level] - k.wrong[level]) / float64(max(1, more))
 				if more <= total && saved > gain {
-					best, to, gain = k, level, saved
+					best = k
+					to = level
+					gain = saved
 				}
 			}
 		}
+
 		if best == nil {
 			return
 		}
+
 		total -= len(best.edges[to]) - len(best.edges[best.level])
 		best.level = to
 	}
@@ -136,15 +152,18 @@ type ladder struct {
 // newLadder returns the ladder of a column whose trees have the asked thresholds. With reaches, a
 // value that equals a round number counts as above it.
 func newLadder(t *inputs.Table, rows []int, at int, asked []float32, reaches bool) *ladder {
-	k, col := &ladder{column: at}, &t.Client.Columns[at]
+	k := &ladder{column: at}
+	col := &t.Client.Columns[at]
 	for _, row := range rows {
 		if v := t.Rows[row][at].Number; !math.IsNaN(v) {
 			k.values = append(k.values, float32(v))
 		}
 	}
+
 	if k.values == nil {
 		k.values = []float32{float32(col.Low)}
 	}
+
 	slices.Sort(k.values)
 	for _, share := range endShares() {
 		for _, n := range stepCounts() {
@@ -158,6 +177,7 @@ func newLadder(t *inputs.Table, rows []int, at int, asked []float32, reaches boo
 			k.wrong = append(k.wrong, wrongSide(k.values, asked, edges))
 		}
 	}
+
 	return k
 }
 
@@ -188,12 +208,14 @@ func substitute(values, edges []float32, edge float32) (at, wrong int) {
 		})
 		return n
 	}
+
 	at, _ = slices.BinarySearch(edges, edge)
 	at = min(at, len(edges)-1)
 	differ := func(at int) int {
 		d := below(edge) - below(edges[at])
 		return max(d, -d)
 	}
+
 	wrong = differ(at)
 	if at > 0 {
 		// At the midpoint the lower edge wins: data has round numbers, and trees split halfway between
@@ -204,5 +226,6 @@ func substitute(values, edges []float32, edge float32) (at, wrong int) {
 			return at - 1, less
 		}
 	}
+
 	return at, wrong
 }

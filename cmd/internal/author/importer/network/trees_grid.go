@@ -73,8 +73,9 @@ func (s *search) sealOnGrid(
 	e.Narrow()
 	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.Client); p.What != "" {
 		if e.Leaves > sealedLeavesMax && len(e.Trees) <= sealedLeavesMax/8 {
-			p.Try = fmt.Sprintf("train the %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
-				"in LightGBM) and max_depth=%d", len(e.Trees), sealedLeavesMax/len(e.Trees),
+			p.Try = fmt.Sprintf(
+				"train the %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
+					"in LightGBM) and max_depth=%d", len(e.Trees), sealedLeavesMax/len(e.Trees),
 				sealedColumnsAdvised)
 		}
 		return nil, spec.Problem{
@@ -82,16 +83,19 @@ func (s *search) sealOnGrid(
 			Try:  p.Try + spec.OrPublic,
 		}
 	}
+
 	forest, err := s.newSealedForest(e, t)
 	if err != nil {
 		return nil, err
 	}
+
 	if depth := forest.columnsOnPath(); depth > sealedColumnsMax {
 		return nil, spec.Problem{
 			What: fmt.Sprintf("the path to a leaf tests %d columns, more than %d", depth, sealedColumnsMax),
 			Try:  fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsAdvised) + spec.OrPublic,
 		}
 	}
+
 	room := min(spec.GridMax, sealedCountsMax/num.Period(e.Leaves))
 	total := min(room, sealedCountsMax/2/num.Period(e.Leaves))
 	if e.Depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
@@ -100,28 +104,34 @@ func (s *search) sealOnGrid(
 	if s.Options.Grid != 0 && (e.Depth > 1 || s.Options.Grid < total) {
 		total = s.Options.Grid
 	}
+
 	for ; ; total = min(2*total, spec.GridMax) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
 		s.Options.Progress(fmt.Sprintf("moving the thresholds to a grid of %d numbers", total))
 		slots := forest.choose(nil, total)
 		if len(slots) > spec.GridMax {
 			return nil, spec.Problem{
-				What: fmt.Sprintf("the trees' columns and categories need %d comparisons, but a request has room "+
-					"for %d", len(slots), spec.GridMax),
+				What: fmt.Sprintf(
+					"the trees' columns and categories need %d comparisons, but a request has room "+
+						"for %d", len(slots), spec.GridMax),
 				Try: "train on fewer columns or categories" + spec.OrPublic,
 			}
 		}
+
 		boxes := forest.boxes()
 		same := s.Judge.Compare(forest.scores(boxes, t, s.Known), s.Known)
 		// Grids beyond the room of a Plan for one row are tried only to avoid a refusal.
-		enough, fixed := same.Enough(), s.Options.Grid != 0
+		enough := same.Enough()
+		fixed := s.Options.Grid != 0
 		if enough && (fixed || total >= room || 1-same.Share <= differMax) {
 			t.Client.Send(slots)
 			s.blockOnly = e.Depth > 1 && len(slots) > room
 			return s.draftBoxes(ctx, t, forest, boxes)
 		}
+
 		if fixed || total == spec.GridMax || e.Depth == 1 && total >= room {
 			refusal := same.Refusal(judge.NumberMargin)
 			if fixed && total < spec.GridMax {
@@ -147,10 +157,12 @@ func (f *sealedForest) columnsOnPath() int {
 		tests[i]--
 		return depth + num.Bit(tests[i] == 0)
 	}
+
 	depth := 0
 	for _, t := range f.Trees {
 		depth = max(depth, below(t, 0))
 	}
+
 	return depth
 }
 
@@ -161,12 +173,14 @@ func (s *search) draftBoxes(
 	for _, b := range boxes {
 		depth = max(depth, len(b.cells))
 	}
+
 	if err := s.checkAnswer(len(forest.Offset), depth <= 1); err != nil {
 		return nil, err
 	}
 	if depth <= 1 {
 		return s.draft(ctx, t, fittedTrees(forest.Ensemble, forest.sum(boxes, len(t.Client.Slots))))
 	}
+
 	return s.draft(ctx, t,
 		fittedTrees(forest.Ensemble, forest.layers(boxes, len(t.Client.Slots), depth)...))
 }
@@ -181,18 +195,22 @@ func (s *search) newSealedForest(e *ensemble.Ensemble, t *inputs.Table) (*sealed
 		if !tested {
 			continue
 		}
+
 		g, err := t.Client.FunctionOf(at)
 		if err != nil {
 			return nil, err
 		}
+
 		i := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.Source })
 		if i < 0 {
 			i, axes = len(axes), append(axes, newAxis(t, s.Known, g.Source))
 			axes[i].reached = reaches
 		}
+
 		axes[i].isolate(g.Sentinels()...)
 		f.functions[at], f.axisOf[at] = g, i
 	}
+
 	for _, nodes := range e.Trees {
 		weighQuestions(nodes, 0, 1, func(q *ensemble.Question, weight float64) {
 			a := axes[f.axisOf[q.Column]]
@@ -202,12 +220,14 @@ func (s *search) newSealedForest(e *ensemble.Ensemble, t *inputs.Table) (*sealed
 					a.isolate(v)
 				}
 			}
+
 			if a.column == q.Column && len(q.Thresholds) > 0 {
 				a.below = a.below || float64(q.Thresholds[0]) < a.col.Low
 				a.above = a.above || float64(slices.Max(q.Thresholds)) > a.col.High
 			}
 		})
 	}
+
 	f.grids = newGrids(axes)
 	return f, nil
 }
@@ -222,8 +242,10 @@ func weighQuestions(
 	if n.Values != nil {
 		return slices.Clone(n.Values)
 	}
+
 	const part = 0.7 // Branches are uneven, and most rows take the larger side.
-	mean, change := weighQuestions(t, at+1, share*part, ask), weighQuestions(t, n.Yes, share*part, ask)
+	mean := weighQuestions(t, at+1, share*part, ask)
+	change := weighQuestions(t, n.Yes, share*part, ask)
 	num.AddScaled(change, -1, mean)
 	ask(&n.Question, share*max(num.MaxAbs(change), 0x1p-20))
 	num.AddScaled(mean, 0.5, change)
@@ -238,6 +260,7 @@ func (f *sealedForest) boxes() (out []box) {
 			features[column] = append(features[column], g.At(v))
 		}
 	}
+
 	var descend func(t ensemble.Tree, at int, cells map[int][]float64)
 	descend = func(t ensemble.Tree, at int, cells map[int][]float64) {
 		n := &t[at]
@@ -245,11 +268,14 @@ func (f *sealedForest) boxes() (out []box) {
 			out = append(out, box{cells, n.Values})
 			return
 		}
-		i, values := f.axisOf[n.Column], features[n.Column]
+
+		i := f.axisOf[n.Column]
+		values := features[n.Column]
 		sides := [2][]float64{make([]float64, len(values)), make([]float64, len(values))}
 		for k, v := range values {
 			sides[num.Bit(n.Answer(v))][k] = float64(num.Bit(cells[i] == nil || cells[i][k] == 1))
 		}
+
 		for side, next := range []int{at + 1, n.Yes} {
 			if slices.Max(sides[side]) == 1 {
 				narrowed := maps.Clone(cells)
@@ -258,15 +284,18 @@ func (f *sealedForest) boxes() (out []box) {
 			}
 		}
 	}
+
 	for _, t := range f.Trees {
 		descend(t, 0, make(map[int][]float64))
 	}
+
 	return out
 }
 
 // scores returns the scores that the boxes give some rows of the table.
 func (f *sealedForest) scores(boxes []box, t *inputs.Table, rows []int) num.Grid {
-	out, cells := num.NewGrid(len(rows), len(f.Offset)), make([]int, len(f.axes))
+	out := num.NewGrid(len(rows), len(f.Offset))
+	cells := make([]int, len(f.axes))
 	for r, at := range rows {
 		for i, a := range f.axes {
 			cells[i] = a.cellOf(t.Rows[at][a.column])
@@ -284,6 +313,7 @@ func (f *sealedForest) scores(boxes []box, t *inputs.Table, rows []int) num.Grid
 			}
 		}
 	}
+
 	return out
 }
 
@@ -313,6 +343,7 @@ func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
 			}
 		}
 	}
+
 	return fittedLayer{
 		kind: graph.StepScores, arguments: []num.Affine{{Parts: []num.Matrix{scores}, Offset: offset}},
 	}
@@ -325,7 +356,9 @@ func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer)
 	if perUnit(num.Period(depth)) {
 		depth = num.Period(depth)
 	}
-	step, indicator := 2*inside/float64(depth), leafIndicator(depth)
+
+	step := 2 * inside / float64(depth)
+	indicator := leafIndicator(depth)
 	scores := num.Affine{Offset: make([]float64, len(f.Offset))}
 	u := units{size: make(map[string][]float64), shift: make(map[string][]float64)}
 	count := (len(boxes)*num.Period(slots)-1)/abi.VectorLengthMax + 1
@@ -344,16 +377,20 @@ func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer)
 				values.Weights[k*len(part)+r] = v
 			}
 		}
+
 		p := &polynomials{
 			each: len(part), intervals: []interval{{half: 1}}, sizes: []float64{1},
 			series: num.Grid{Rows: 1, Cols: depth + 1, Values: indicator},
 		}
+
 		if !perUnit(depth) {
 			p.shared = indicator
 		}
+
 		u.curve(&l, num.Affine{Parts: []num.Matrix{wrong}, Offset: offset}, p)
 		out, scores.Parts = append(out, l), append(scores.Parts, values)
 	}
+
 	return append(out, fittedLayer{
 		kind: graph.StepScores, arguments: []num.Affine{u.node(scores, []float64{1})},
 	})

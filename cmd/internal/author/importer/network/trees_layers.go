@@ -34,10 +34,12 @@ func (s *search) evaluateTrees(
 ) (*draft.Draft, error) {
 	if s.Options.Edges == spec.EdgesData {
 		var err error
-		if e, err = s.roundThresholds(e, t); err != nil {
+		e, err = s.roundThresholds(e, t)
+		if err != nil {
 			return nil, err
 		}
 	}
+
 	in := newComparisons(e, t.Client)
 	if len(in.slots) > countsMax/e.Leaves {
 		return nil, spec.Problem{
@@ -46,9 +48,11 @@ func (s *search) evaluateTrees(
 			Try: walkOr + "train half as many trees",
 		}
 	}
+
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	t.Client.Slots = in.slots
 	return s.draft(ctx, t, fittedTrees(e, in.layers(e)...))
 }
@@ -69,9 +73,11 @@ func thresholdsOf(e *ensemble.Ensemble, c *inputs.Client) map[int][]float32 {
 			out[q.Column] = append(out[q.Column], q.Thresholds...)
 		}
 	}
+
 	for list := range maps.Values(out) {
 		slices.Sort(list)
 	}
+
 	return out
 }
 
@@ -80,10 +86,12 @@ func thresholdsOf(e *ensemble.Ensemble, c *inputs.Client) map[int][]float32 {
 func newComparisons(e *ensemble.Ensemble, c *inputs.Client) *comparisons {
 	in := &comparisons{columns: c.Columns, index: make(map[inputs.Slot]int)}
 	add := func(key, s inputs.Slot) { in.index[key], in.slots = len(in.slots), append(in.slots, s) }
-	thresholds, missing := thresholdsOf(e, c), make(map[int]bool)
+	thresholds := thresholdsOf(e, c)
+	missing := make(map[int]bool)
 	for q := range e.Branches {
 		missing[q.Column] = missing[q.Column] || q.Missing
 	}
+
 	for _, s := range c.Slots {
 		reaches, tested := e.Reaches[ensemble.Feature{Column: s.Column}]
 		switch {
@@ -96,6 +104,7 @@ func newComparisons(e *ensemble.Ensemble, c *inputs.Client) *comparisons {
 			add(inputs.Slot{Kind: s.Kind, Column: s.Column, Value: s.Value}, s)
 		}
 	}
+
 	return in
 }
 
@@ -122,7 +131,8 @@ func (in *comparisons) addAnswer(row []float64, q *ensemble.Question, by float64
 
 // layers returns the layer that finds the leaves and the one that adds up their values.
 func (in *comparisons) layers(e *ensemble.Ensemble) []fittedLayer {
-	step, scores := 2*inside/float64(e.Depth), len(e.Offset)
+	step := 2 * inside / float64(e.Depth)
+	scores := len(e.Offset)
 	count := num.Matrix{Atom: split.ClientVector, Rows: e.Leaves, Cols: len(in.slots)}
 	values := num.Matrix{Atom: leavesAtom, Rows: scores, Cols: e.Leaves}
 	values.Weights = make([]float64, scores*e.Leaves)
@@ -138,15 +148,18 @@ func (in *comparisons) layers(e *ensemble.Ensemble) []fittedLayer {
 			count.Weights, offset = append(count.Weights, row...), append(offset, constant)
 			return
 		}
+
 		yes := slices.Clone(row)
 		in.addAnswer(row, &n.Question, -step)
 		descend(t, at+1, row, constant)
 		in.addAnswer(yes, &n.Question, step)
 		descend(t, n.Yes, yes, constant-step)
 	}
+
 	for _, t := range e.Trees {
 		descend(t, 0, make([]float64, count.Cols), inside)
 	}
+
 	return []fittedLayer{
 		{
 			kind: graph.StepCurve, out: leavesAtom, series: leafIndicator(e.Depth),
@@ -166,13 +179,15 @@ func leafIndicator(depth int) []float64 {
 	for k := 1; k <= depth; k++ {
 		// Multiply by a + bx, which is 0 for k wrong answers. 2x T_n is T_(n+1) + T_|n-1|.
 		half := float64(depth) / float64(2*k)
-		a, b := 1-half, half/inside
+		a := 1 - half
+		b := half / inside
 		next := make([]float64, k+1)
 		for n, c := range series {
 			next[n] += float64(a * c)
 			next[n+1] += float64(b * c / 2)
 			next[max(n-1, 1-n)] += float64(b * c / 2)
 		}
+
 		series = next
 	}
 	return series

@@ -36,16 +36,19 @@ type walk struct {
 // newWalk encodes the trees. It leaves the client only the slots that the trees read.
 func newWalk(ctx context.Context, e *ensemble.Ensemble, c *inputs.Client) (*walk, error) {
 	c.Slots = slices.DeleteFunc(c.Slots, func(s inputs.Slot) bool { return s.Kind != inputs.SlotTerm })
-	w, numbers := &walk{first: len(c.Slots)}, make(map[ensemble.Feature]int)
+	w := &walk{first: len(c.Slots)}
+	numbers := make(map[ensemble.Feature]int)
 	for _, t := range e.Trees {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
 		var (
 			line   recipe.Walk
 			values [][]float64
 			key    []byte
 		)
+
 		slots := make(map[string]int)
 		for _, n := range t {
 			if n.Values == nil {
@@ -56,19 +59,24 @@ func newWalk(ctx context.Context, e *ensemble.Ensemble, c *inputs.Client) (*walk
 				line.AddBranch(numbers[n.Feature], n.Thresholds, n.Missing)
 				continue
 			}
+
 			key = key[:0]
 			for _, v := range n.Values {
 				key = binary.LittleEndian.AppendUint64(key, math.Float64bits(v))
 			}
+
 			if at, shared := slots[string(key)]; shared {
 				line.AddSharedLeaf(at)
 				continue
 			}
+
 			slots[string(key)], values = len(values), append(values, n.Values)
 			line.AddLeaf()
 		}
+
 		w.trees, w.values = append(w.trees, &line), append(w.values, values)
 	}
+
 	return w, nil
 }
 
@@ -117,10 +125,13 @@ func (w *walk) place(capacity int) []num.Matrix {
 		t.To = recipe.Place{Vector: inputName(last), Slot: lengths[last]}
 		lengths[last] += len(w.values[i])
 	}
+
 	if len(lengths) > abi.InputsMax || slices.Max(lengths) > capacity || lengths[0] == 0 {
 		return nil
 	}
-	scores, parts := len(w.values[0][0]), make([]num.Matrix, len(lengths))
+
+	scores := len(w.values[0][0])
+	parts := make([]num.Matrix, len(lengths))
 	for at, length := range lengths {
 		p := num.Matrix{Atom: inputName(at), Rows: scores, Cols: length}
 		p.Weights = make([]float64, scores*length)
@@ -134,8 +145,10 @@ func (w *walk) place(capacity int) []num.Matrix {
 				}
 			}
 		}
+
 		parts[at] = p
 	}
+
 	return parts
 }
 
@@ -162,6 +175,7 @@ func (s *search) walkTrees(
 	if err := t.Client.Readable(); err != nil {
 		return nil, err
 	}
+
 	const placeBytes = len("x15 1048576") // The lines have no places yet.
 	need := placeBytes*len(w.trees) + inputs.RecipeBytes(w.lines())
 	if room := t.Client.Room(); need > room {
@@ -171,11 +185,13 @@ func (s *search) walkTrees(
 			Try: smallerTrees(e, float64(need)/float64(max(1, room))),
 		}
 	}
+
 	sets := s.sets(nil)
 	if len(sets) == 0 {
 		_, err := fhe.ParamsByName(s.Options.Params)
 		return nil, err
 	}
+
 	s.Options.Progress("compiling")
 	if len(e.Offset) <= abi.OutputsMax {
 		return s.walkWithDots(ctx, e, w, t, sets[0])
@@ -193,10 +209,12 @@ func (s *search) walkFiles(
 	d := s.files(t, f, node, dots)
 	for _, p := range parts[1:] {
 		in := d.Manifest.Inputs[0]
-		in.Name, in.Length = p.Atom, p.Cols
+		in.Name = p.Atom
+		in.Length = p.Cols
 		d.Manifest.Inputs = append(d.Manifest.Inputs, in)
 		d.Recipe.Encode = append(d.Recipe.Encode, &recipe.Vector{Name: in.Name, Length: in.Length})
 	}
+
 	d.Recipe.Encode = append(d.Recipe.Encode, w.lines()...)
 	return d, f
 }
@@ -212,6 +230,7 @@ func (s *search) walkWithDots(
 			Try:  inputs.SmallerVocabulary,
 		}
 	}
+
 	p := parts[0]
 	// Fewer bits for the values leave more for the scale, and so a larger proven precision.
 	for frac := walkFraction(p, len(e.Trees)); ; frac-- {
@@ -225,6 +244,7 @@ func (s *search) walkWithDots(
 				Count: p.Cols, A: "x",
 			}, &recipe.Output{Output: draft.ScoreName(k, p.Rows), A: sum})
 		}
+
 		d, f := s.walkFiles(e, w, t, parts, node, true)
 		out, err := draft.DeployDots(ctx, d, params, frac)
 		if err == nil {
@@ -254,6 +274,7 @@ func walkFraction(p num.Matrix, trees int) int {
 		}
 		squares = max(squares, sum)
 	}
+
 	_, ratio := math.Frexp(float64(trees) / 4 / (noise * math.Sqrt(squares)))
 	return min(max((draft.DotBits+ratio)/2, walkFractionMin), draft.DotBits-walkFractionMin)
 }
@@ -269,9 +290,12 @@ func (s *search) walkWithMatrices(
 		if parts == nil {
 			continue
 		}
-		node, sum := &writer{}, ""
+
+		node := &writer{}
+		sum := ""
 		for _, p := range parts {
-			tensor, product := node.name("w"), node.name("r")
+			tensor := node.name("w")
+			product := node.name("r")
 			node.put(tensor, p.Weights, offsetBits, p.Rows, p.Cols)
 			node.lines = append(node.lines, &recipe.Input{Result: p.Atom, Vector: p.Atom}, &recipe.Matrix{
 				Result: product, Weights: recipe.Weights{Tensor: tensor}, Rows: p.Rows, Columns: p.Cols,
@@ -279,6 +303,7 @@ func (s *search) walkWithMatrices(
 			})
 			sum = node.plus(sum, product)
 		}
+
 		node.lines = append(node.lines, &recipe.Output{Output: draft.ScoreVector, A: sum})
 		d, f := s.walkFiles(e, w, t, parts, node, false)
 		out, err := draft.Deploy(ctx, d, params)
@@ -287,10 +312,13 @@ func (s *search) walkWithMatrices(
 		}
 		return s.finish(ctx, f, out, offsetBits)
 	}
-	slots, largest := w.first, 0
+
+	slots := w.first
+	largest := 0
 	for _, values := range w.values {
 		slots, largest = slots+len(values), max(largest, len(values))
 	}
+
 	room := abi.InputsMax * max(capacity-largest, capacity/2)
 	return nil, spec.Problem{
 		What: fmt.Sprintf("the trees have %d different leaves, and for %d scores a request has room for "+

@@ -48,6 +48,7 @@ func (w *weights) put(name string, values []float64, bits int, shape ...int) {
 	if w.fracMax != 0 {
 		frac = min(frac, w.fracMax)
 	}
+
 	w.tensors = append(w.tensors, abi.Tensor{
 		Name: name, Type: kind, Offset: int64(w.blob.Len()), Shape: shape, Frac: frac,
 	})
@@ -63,5 +64,6 @@ func (w *weights) put(name string, values []float64, bits int, shape ...int) {
 			raw = binary.LittleEndian.AppendUint32(raw, uint32(n))
 		}
 	}
+
 	w.blob.Write(raw)
 }

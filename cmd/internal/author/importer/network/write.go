@@ -58,6 +58,7 @@ func (w *writer) network(f *fitted, slots int) error {
 			Try: "use a model with fewer outputs",
 		}
 	}
+
 	if spreads > 0 {
 		w.length = slots
 		w.spreadInput(f.layers[0].arguments[0].Parts[0].Cols)
@@ -65,6 +66,7 @@ func (w *writer) network(f *fitted, slots int) error {
 			return errSlots
 		}
 	}
+
 	for i, l := range f.layers {
 		if l.kind == graph.StepScores && f.errors != nil {
 			w.separately(l.arguments[0], false)
@@ -72,6 +74,7 @@ func (w *writer) network(f *fitted, slots int) error {
 			w.results[factorAtom] = w.weighted(recipe.Scale, []float64{1}, draft.FactorVector)
 			break
 		}
+
 		args := make([]string, len(l.arguments))
 		for at, a := range l.arguments {
 			if i >= spreads {
@@ -87,8 +90,10 @@ func (w *writer) network(f *fitted, slots int) error {
 			}
 			args[at] = w.spread(a, w.layouts[l.out])
 		}
+
 		w.results[l.out] = w.activate(l, args)
 	}
+
 	return nil
 }
 
@@ -103,16 +108,20 @@ func (w *writer) activate(l fittedLayer, args []string) string {
 	case len(l.series) > 0:
 		return w.series(l.series, args[0], len(l.arguments[0].Offset))
 	}
+
 	var table []float64
 	for k := range l.table.Rows {
 		table = append(table, w.layouts[l.out].place(l.table.Row(k))...)
 	}
-	tensor, result := w.name("w"), w.name("r")
+
+	tensor := w.name("w")
+	result := w.name("r")
 	w.put(tensor, table, offsetBits, l.table.Rows, len(table)/l.table.Rows)
 	w.lines = append(w.lines, &recipe.Curves{
 		Result: result, Weights: recipe.Weights{Tensor: tensor}, Count: len(table),
 		Degree: l.table.Rows + 1, A: args[0],
 	})
+
 	return result
 }
 
@@ -121,7 +130,8 @@ var errSlots = errors.New("a layer has more values than there are slots")
 
 // weighted writes a [recipe.Weighted] line and its tensor.
 func (w *writer) weighted(do string, values []float64, of string) string {
-	tensor, result := w.name("w"), w.name("r")
+	tensor := w.name("w")
+	result := w.name("r")
 	w.put(tensor, values, offsetBits, len(values))
 	w.lines = append(w.lines, &recipe.Weighted{
 		Result: result, Do: do, Weights: recipe.Weights{Tensor: tensor}, Count: len(values), A: of,
@@ -133,7 +143,8 @@ func (w *writer) affine(a num.Affine) string {
 	sum := ""
 	for _, p := range a.Parts {
 		p = inLayout(p, w.layouts[p.Atom])
-		tensor, result := w.name("w"), w.name("r")
+		tensor := w.name("w")
+		result := w.name("r")
 		w.put(tensor, p.Weights, w.bits, p.Rows, p.Cols)
 		w.lines = append(w.lines, &recipe.Matrix{
 			Result: result, Weights: recipe.Weights{Tensor: tensor}, Rows: p.Rows, Columns: p.Cols,
@@ -141,6 +152,7 @@ func (w *writer) affine(a num.Affine) string {
 		})
 		sum = w.plus(sum, result)
 	}
+
 	if num.MaxAbs(a.Offset) == 0 {
 		return sum
 	}
@@ -166,6 +178,7 @@ func (w *writer) dots(f *fitted) {
 		w.projectedDots(f)
 		return
 	}
+
 	a := f.layers[0].arguments[0]
 	p := a.Parts[0]
 	w.inputs(f)
@@ -173,7 +186,8 @@ func (w *writer) dots(f *fitted) {
 	w.put("w", p.Weights, offsetBits, p.Rows, p.Cols)
 	w.put("b", a.Offset, offsetBits, len(a.Offset))
 	for r := range p.Rows {
-		product, result := w.name("r"), w.name("r")
+		product := w.name("r")
+		result := w.name("r")
 		w.lines = append(w.lines, &recipe.Weighted{
 			Result: product, Do: recipe.Dot, Weights: recipe.Weights{Tensor: "w", Offset: r * p.Cols},
 			Count: p.Cols, A: "x",
@@ -182,9 +196,11 @@ func (w *writer) dots(f *fitted) {
 			A: product,
 		}, &recipe.Output{Output: draft.ScoreName(r, p.Rows), A: result})
 	}
+
 	if f.over == nil {
 		return
 	}
+
 	w.fracMax = min(w.fracMax, dotFraction(f.over.weights))
 	w.put("s", f.over.weights, offsetBits, p.Cols)
 	w.lines = append(w.lines, &recipe.Weighted{

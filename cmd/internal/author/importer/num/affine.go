@@ -30,6 +30,7 @@ func (a Affine) Scaled(sizes map[string][]float64, by []float64) Affine {
 	for r := range out.Offset {
 		out.Offset[r] /= divisor(r)
 	}
+
 	for _, p := range a.Parts {
 		p.Weights = slices.Clone(p.Weights)
 		size := sizes[p.Atom]
@@ -41,6 +42,7 @@ func (a Affine) Scaled(sizes map[string][]float64, by []float64) Affine {
 		})
 		out.Parts = append(out.Parts, p)
 	}
+
 	return out
 }
 

@@ -14,15 +14,18 @@ func ChanceAtLeast(k, n int, p float64) float64 {
 	case p <= 0:
 		return 0
 	}
+
 	logFactorial := func(n int) float64 {
 		v, _ := math.Lgamma(float64(n + 1))
 		return v
 	}
+
 	sum := 0.0
 	for i := k; i <= n; i++ {
 		sum += math.Exp(logFactorial(n) - logFactorial(i) - logFactorial(n-i) +
 			float64(i)*math.Log(p) + float64(n-i)*math.Log1p(-p))
 	}
+
 	return sum
 }
 

@@ -66,9 +66,11 @@ func Moments(all []Grid) (means, deviations []float64) {
 			}
 		}
 	}
+
 	for j, squares := range deviations {
 		deviations[j] = math.Sqrt(squares / rows)
 	}
+
 	return means, deviations
 }
 
@@ -82,7 +84,10 @@ func (g Grid) AddProduct(in Grid, weights []float64) {
 func (g Grid) AddMatrix(in Grid, m Matrix) {
 	for i := 0; i < in.Rows; i += 4 {
 		row := func(k int) []float64 { return in.Row(min(i+k, in.Rows-1))[:m.Cols] }
-		x0, x1, x2, x3 := row(0), row(1), row(2), row(3)
+		x0 := row(0)
+		x1 := row(1)
+		x2 := row(2)
+		x3 := row(3)
 		for r := range m.Rows {
 			var s0, s1, s2, s3 float64
 			columns, weights := m.Row(r)
@@ -95,6 +100,7 @@ func (g Grid) AddMatrix(in Grid, m Matrix) {
 				s2 += float64(w * x2[c])
 				s3 += float64(w * x3[c])
 			}
+
 			sums := [...]float64{s0, s1, s2, s3}
 			for k, sum := range sums[:min(4, in.Rows-i)] {
 				g.Values[(i+k)*g.Cols+r] += sum
@@ -108,7 +114,8 @@ func (g Grid) AddTransposed(in Grid, m Matrix) {
 	for r := range m.Rows {
 		columns, weights := m.Row(r)
 		for i := range in.Rows {
-			to, factor := g.Row(i), in.Values[i*in.Cols+r]
+			to := g.Row(i)
+			factor := in.Values[i*in.Cols+r]
 			if columns == nil {
 				AddScaled(to, factor, weights)
 			}

@@ -61,12 +61,15 @@ func MatrixOf(atom string, rows, cols int, entries []Entry) Matrix {
 		Atom: atom, Rows: rows, Cols: cols, Weights: make([]float64, len(entries)),
 		columns: make([]int32, len(entries)), ends: make([]int, rows),
 	}
+
 	for _, e := range entries {
 		m.ends[e.Row]++
 	}
+
 	for r := 1; r < rows; r++ {
 		m.ends[r] += m.ends[r-1]
 	}
+
 	next := make([]int, rows)
 	copy(next[min(1, rows):], m.ends)
 	for _, e := range entries {
@@ -74,6 +77,7 @@ func MatrixOf(atom string, rows, cols int, entries []Entry) Matrix {
 		m.Weights[at], m.columns[at] = e.Weight, e.Col
 		next[e.Row]++
 	}
+
 	return m
 }
 

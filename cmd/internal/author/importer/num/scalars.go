@@ -71,6 +71,7 @@ func RoundUp(v float64) float64 {
 	case !(v < ErrorMax):
 		return ErrorMax
 	}
+
 	digits, exponent, _ := strings.Cut(strconv.FormatFloat(v, 'e', 9, 64), "e")
 	leading, _ := strconv.ParseFloat(digits, 64)
 	up, _ := strconv.ParseFloat(fmt.Sprintf("%.1fe%s", math.Ceil(leading*10-1e-6)/10, exponent), 64)
@@ -88,6 +89,7 @@ func RoundStep(span float64) float64 {
 	if span == 0 {
 		return 1
 	}
+
 	step := math.Pow(10, math.Floor(math.Log10(span))-1)
 	for _, more := range []float64{2, 2.5, 2} {
 		if span/step <= 12 {
@@ -95,5 +97,6 @@ func RoundStep(span float64) float64 {
 		}
 		step *= more
 	}
+
 	return step
 }

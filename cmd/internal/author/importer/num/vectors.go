@@ -32,13 +32,17 @@ func MaxAbs(values []float64) float64 {
 
 // Variance returns the variance of values.
 func Variance(values []float64) float64 {
-	mean, squares, n := 0.0, 0.0, float64(len(values))
+	mean := 0.0
+	squares := 0.0
+	n := float64(len(values))
 	for _, v := range values {
 		mean += v / n
 	}
+
 	for _, v := range values {
 		squares += float64((v - mean) * (v - mean))
 	}
+
 	return squares / n
 }
 

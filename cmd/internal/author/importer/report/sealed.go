@@ -97,7 +97,8 @@ func Roughly(n int) int {
 
 // decisionText writes the first lines of a sealed Brain's report: its accuracy and its costs.
 func (r *Report) decisionText(line func(label, format string, args ...any)) {
-	s, text := r.Sealed, "approximate"
+	s := r.Sealed
+	text := "approximate"
 	if s.Exact {
 		text = "exact"
 	} else if s.Error > 0 {
@@ -107,9 +108,11 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 		text += fmt.Sprintf("; the largest simulated error in %d rows is %s", r.All.Rows,
 			show.Brief(s.LargestError))
 	}
+
 	if s.StatedError > 0 && (s.Exact || s.Error > 0) {
 		text += ", and the largest stated one " + show.Brief(s.StatedError)
 	}
+
 	line("answers", "%s", text)
 	const cells = "%-9s %-9s %-9s %-9s %s"
 	line("rows", cells, "member", "client", "upload", "download", "member's memory")
@@ -118,20 +121,25 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 			show.Duration(e.EncryptUS), show.Bytes(e.UploadBytes), show.Bytes(e.DownloadBytes),
 			show.Bytes(e.MemoryBytes))
 	}
-	keys, setting := r.Costs.KeyBytes, r.Costs.MemberBytes
+
+	keys := r.Costs.KeyBytes
+	setting := r.Costs.MemberBytes
 	if r.Block != nil {
 		keys, setting = max(keys, r.Block.KeyBytes), max(setting, r.Block.MemberBytes)
 	}
+
 	flags := "--memory-bytes " + strings.ReplaceAll(show.Bytes(setting), " ", "")
 	if r.Long != nil && r.Long.MemberBytes > setting {
 		flags += fmt.Sprintf(", and --seal-memory-bytes %dMB for long blocks", r.Long.MemoryBytes/1e6)
 	}
+
 	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
 		show.Bytes(keys), flags)
 	if r.Long != nil && s.LongRowsMin <= r.Long.Rows {
 		line("long blocks", "answer up to %d rows at once, in tables of at least %d; clients and "+
 			"members before release 0.7 take short blocks, which are slower", r.Long.Rows, s.LongRowsMin)
 	}
+
 	for _, o := range s.Options {
 		cost := "still no long block"
 		if o.UploadBytes > 0 {
@@ -154,10 +162,12 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 	if r.Reasons != nil {
 		r.Reasons.text(line)
 	}
+
 	line("public", "%s", strings.Join(r.Public, "; "))
 	for _, text := range r.Garbled.Lines() {
 		line("garbling", "%s", text)
 	}
+
 	effect := "rounding changes a score by at most " + show.Brief(r.Rounding)
 	if r.Exact {
 		effect = "rounding and noise change a raw score, such as a logit, by at most " +
@@ -166,12 +176,14 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 		effect = fmt.Sprintf("the stated error of a score is %s for a typical row, and grows with a "+
 			"row's distance from the others", show.Brief(r.Error*math.Sqrt(TypicalSquares+1)))
 	}
+
 	line("an answer", "%s of %d bits; %s", show.Count(r.Numbers, "number"), r.AnswerBits, effect)
 	if r.Linear {
 		line("a copy", "takes about %d answers, because the model is linear or additive; a seal cannot "+
 			"keep it from an account with that quota", r.CopyAnswers)
 		return
 	}
+
 	line("the seal", "keeps the exact model from clients, and counts its use")
 	line("imitation", "roughly %d answers train a model with most of the same labels, and fewer for "+
 		"an easy task or a dishonest client; as with any scoring API, forbid that by contract",

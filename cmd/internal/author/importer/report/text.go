@@ -38,10 +38,12 @@ func (r *Report) Lines() (lines []Line) {
 	if r.Sealed != nil {
 		readers = "Sealed (experimental): only the seal's members get the weights."
 	}
+
 	line("", "%s: %s, %s. %s", r.Name, show.Count(r.Columns, "column"), r.Kind, readers)
 	if r.Additive != nil {
 		r.Additive.text(line)
 	}
+
 	line("compared", "%s", r.comparedText())
 	if r.Sealed != nil {
 		r.decisionText(line)
@@ -52,9 +54,11 @@ func (r *Report) Lines() (lines []Line) {
 	if r.Sealed != nil {
 		r.Sealed.text(line)
 	}
+
 	for _, n := range r.Names {
 		line("names", "%s", namesText(n))
 	}
+
 	if r.Clamped {
 		line("clamped", "a number outside its column's range counts as the nearer end, so a wrong "+
 			"unit goes unnoticed")
@@ -63,6 +67,7 @@ func (r *Report) Lines() (lines []Line) {
 		publicCostsText(r.Costs, line)
 		line("precision", "%s", r.precisionText())
 	}
+
 	if len(r.Degrees) > 0 {
 		line("curves", "polynomials of degree %s", strings.Trim(fmt.Sprint(r.Degrees), "[]"))
 	}
@@ -72,15 +77,19 @@ func (r *Report) Lines() (lines []Line) {
 	if len(r.Unread) > 0 {
 		line("unread", "%s", strings.Join(r.Unread, "; "))
 	}
+
 	for _, n := range r.Notes {
 		line("note", "%s", n)
 	}
+
 	for _, t := range r.Tried {
 		line("also tried", "%s", t.text())
 	}
+
 	for _, w := range r.Warnings {
 		line("warning", "%s", w)
 	}
+
 	return lines
 }
 
@@ -100,7 +109,8 @@ func (r *Report) comparedText() string {
 		return "only with " + reference + "; pass --scores to check those against your production system"
 	}
 
-	covered, rest := fmt.Sprintf("all %d rows", r.Scores.Rows), ""
+	covered := fmt.Sprintf("all %d rows", r.Scores.Rows)
+	rest := ""
 	if n := r.Coverage.Uncompared; n > 0 {
 		covered = fmt.Sprintf("%d of %d scored rows", r.Scores.Rows, r.Scores.Rows+n)
 		rest = "; the others were not compared"
@@ -117,6 +127,7 @@ func publicCostsText(c spec.Costs, line func(label, format string, args ...any))
 			show.Bytes(c.DownloadBytes))
 		return
 	}
+
 	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
 		c.Params, show.Count(c.Levels, "level"), show.Bytes(c.KeyBytes), show.Bytes(c.UploadBytes),
 		show.Bytes(c.DownloadBytes), show.Bytes(c.NodeBytes))
@@ -125,6 +136,7 @@ func publicCostsText(c spec.Costs, line func(label, format string, args ...any))
 			"and pads a single question to about 0.1 s", show.Duration(c.RunUS), show.Duration(c.ProveUS),
 			show.Duration(c.EncryptUS))
 	}
+
 	if c.Rows > 0 {
 		line("a table", "%d rows share one task, its proof and its price", c.Rows)
 	}
@@ -146,10 +158,12 @@ const textConfidence = 0.95
 
 // answersText writes the lines about the held-out rows.
 func (r *Report) answersText(line func(label, format string, args ...any)) {
-	reference, same := "the file", r.Same
+	reference := "the file"
+	same := r.Same
 	if r.Reference == ReferenceOriginal {
 		reference = "original"
 	}
+
 	if r.Original != nil {
 		what := "right"
 		if r.Regression {
@@ -158,6 +172,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 		line(reference, "%.3f %s on %d held-out rows", *r.Original, what, r.HeldOut)
 		line("imported", "%.3f", *r.Imported)
 	}
+
 	if !r.Regression {
 		share := "all"
 		if same.Differ > 0 {
@@ -167,6 +182,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 			r.Reference, share, same.Rows,
 			show.Percent(1-num.UpperShare(same.Differ, same.Rows, textConfidence)))
 	}
+
 	numbers := same.Numbers
 	if !r.Regression && len(numbers) > 0 {
 		all := judge.NumberError{Name: "a score"}
@@ -176,20 +192,25 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 		if r.NumbersReference != r.Reference {
 			all.Name += ", against the file"
 		}
+
 		for _, n := range numbers {
 			all.Typical, all.P95 = max(all.Typical, n.Typical), max(all.P95, n.P95)
 			all.Largest = max(all.Largest, n.Largest)
 		}
+
 		numbers = []judge.NumberError{all}
 	}
+
 	for _, n := range numbers {
 		line("error", "of %s: typically %s, within %s in 95 %% of the rows, at most %s", n.Name,
 			show.Brief(n.Typical), show.Brief(n.P95), show.Brief(n.Largest))
 	}
+
 	refused := "none"
 	if r.Refused > 0 {
 		refused = fmt.Sprintf("%d (%s)", r.Refused, show.Percent(float64(r.Refused)/float64(r.HeldOut)))
 	}
+
 	if c := r.Coverage; c.Unanswered > 0 {
 		line("refused", "%d (%s) of all %d rows, which the model cannot answer; of the others, %s of %d "+
 			"held-out rows", c.Unanswered, show.Percent(float64(c.Unanswered)/float64(c.Rows)), c.Rows,
@@ -197,6 +218,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 			r.HeldOut)
 		return
 	}
+
 	line("refused", "%s of %d held-out rows: so fewer than %s of others", refused, r.HeldOut,
 		show.Percent(num.UpperShare(r.Refused, r.HeldOut, textConfidence)))
 }
@@ -248,6 +270,7 @@ func GraphText(operators []spec.Operator) string {
 		}
 		_, _ = fmt.Fprintf(w, "%.40s\t%.60s\t%s\t%s\n", o.Operator, o.Name, width, becomes)
 	}
+
 	_ = w.Flush()
 	return b.String()
 }

@@ -16,7 +16,8 @@ func Literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
 
 // Brief formats an error with two significant digits, rounded up.
 func Brief(v float64) string {
-	if v = num.RoundUp(v); v != 0 && (v < 1e-4 || v >= 1e12) {
+	v = num.RoundUp(v)
+	if v != 0 && (v < 1e-4 || v >= 1e12) {
 		return fmt.Sprintf("%.1e", v)
 	}
 	return Number(v)
@@ -39,6 +40,7 @@ func Bytes(n int64) string {
 	if n >= 999.5e6 {
 		return fmt.Sprintf("%.3g GB", float64(n)/1e9)
 	}
+
 	return fmt.Sprintf("%.3g MB", float64(n)/1e6)
 }
 

@@ -26,6 +26,7 @@ func (o Options) CheckBootstrap() error {
 			"an ONNX model that bootstraps cannot be sealed, because clients need its weights to check " +
 				"that a request stays in range", "omit --sealed",
 		}
+
 	case err != nil || !params.Bootstraps():
 		return Problem{fmt.Sprintf("%.40q is not a set for bootstrapping", o.Params), "omit --params"}
 	case o.Pool != "":
@@ -46,12 +47,14 @@ func (o Options) checkSealed() error {
 		return Problem{
 			fmt.Sprintf("--grid needs --sealed and a number from 1 to %d", GridMax), "omit --grid",
 		}
+
 	case !o.Sealed:
 	case o.AnswerBits < abi.AnswerBitsMin || o.AnswerBits > abi.AnswerBitsMax:
 		return Problem{
 			fmt.Sprintf("--answer-bits is %d, outside %d to %d", o.AnswerBits, abi.AnswerBitsMin,
 				abi.AnswerBitsMax), "omit --answer-bits",
 		}
+
 	case o.Edges == EdgesModel || o.Edges == EdgesWalk:
 		return Problem{
 			"--edges " + o.Edges + " puts the trees' thresholds into the module, which is public",
@@ -78,6 +81,7 @@ func (o Options) checkCuts() error {
 		return Problem{
 			"--public-cuts and --round-cuts do not apply to a grid", "omit --grid, --edges and --params",
 		}
+
 	case !o.PublicCuts && (o.RoundCuts < roundCutsMin || o.RoundCuts > roundCutsMax):
 		return Problem{
 			fmt.Sprintf("--round-cuts is %d, outside %d to %d", o.RoundCuts, roundCutsMin, roundCutsMax),
@@ -113,11 +117,13 @@ func (o Options) CheckReasons(trees bool) error {
 			"a public Brain needs no --reason, because clients explain it themselves",
 			"add --sealed",
 		}
+
 	case !trees:
 		return Problem{
 			"only trees and scorecards give reasons",
 			"omit --reason, or import a linear model as PMML, or with additive=True in Python's export",
 		}
+
 	case o.WantsGrid():
 		return Problem{"only exact trees give reasons", "omit --grid, --edges and --params"}
 	}

@@ -68,12 +68,14 @@ func (e Ending) Numbers(scores []float64) []float64 {
 		}
 		s = []float64{sum}
 	}
+
 	for _, line := range e.Steps {
 		if len(s) != 1 && isForm(line, recipe.Sigmoid, recipe.Margin) {
 			return nil
 		}
 		s = follow.Transform(line, s)
 	}
+
 	return s
 }
 
@@ -123,28 +125,34 @@ func (e Ending) Mixed(a num.Affine) num.Affine {
 	if e.Mix == nil {
 		return a
 	}
+
 	out := num.Affine{Offset: []float64{e.Plus}}
 	for r, by := range e.Mix {
 		out.Offset[0] += by * a.Offset[r]
 	}
+
 	for _, p := range a.Parts {
 		one := num.Matrix{Atom: p.Atom, Rows: 1, Cols: p.Cols, Weights: make([]float64, p.Cols)}
 		p.Each(func(row, col int, w *float64) { one.Weights[col] += float64(e.Mix[row] * *w) })
 		out.Parts = append(out.Parts, one)
 	}
+
 	return out
 }
 
 // Slope returns the ratio of a number's change to that of score k, if each row gets that score from
 // the next row.
 func (e Ending) Slope(scores num.Grid, k, number int) float64 {
-	rise, run := 0.0, 0x1p-500
+	rise := 0.0
+	run := 0x1p-500
 	for i := range scores.Rows - 1 {
-		row, moved := scores.Row(i), slices.Clone(scores.Row(i))
+		row := scores.Row(i)
+		moved := slices.Clone(scores.Row(i))
 		moved[k] = scores.Row(i + 1)[k]
 		rise += math.Copysign(1, moved[k]-row[k]) * (e.Numbers(moved)[number] - e.Numbers(row)[number])
 		run += math.Abs(moved[k] - row[k])
 	}
+
 	return rise / run
 }
 
@@ -182,6 +190,7 @@ func (e Ending) PublicParts() (parts []string) {
 			}
 		}
 	}
+
 	if bounds != nil {
 		parts = append(parts, "the limits of its last steps ("+show.List(num.Distinct(bounds))+")")
 	}
@@ -191,5 +200,6 @@ func (e Ending) PublicParts() (parts []string) {
 	if len(e.Bias) == 2 {
 		parts = append(parts, fmt.Sprintf("the decision threshold (%.4g)", (1+e.Bias[0]-e.Bias[1])/2))
 	}
+
 	return parts
 }

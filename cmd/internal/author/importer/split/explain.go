@@ -19,17 +19,21 @@ func (v *View) Operators(ctx context.Context) []spec.Operator {
 			v = other
 		}
 	}
+
 	outputs := graph.AnswerOf(v.Model).Outputs()
 	if v.Analysis == nil && len(outputs) > 0 {
 		v.Analysis = graph.Analyse(v.Model, outputs[0], v.Shape)
 	}
+
 	became := make(map[*onnx.Node]string)
 	scores := outputs
 	if v.Ending.Scores != "" {
 		scores = []string{v.Ending.Scores}
 	}
+
 	for _, n := range graph.Needed(v.Model, scores...) {
-		if became[n] = v.Analysis.Becomes(n); v.Bootstrapped {
+		became[n] = v.Analysis.Becomes(n)
+		if v.Bootstrapped {
 			became[n] = acceptDeep(n, became[n])
 		}
 		if became[n] == spec.BecomesClient { // with all that leads to it
@@ -38,11 +42,13 @@ func (v *View) Operators(ctx context.Context) []spec.Operator {
 			}
 		}
 	}
+
 	for _, n := range v.Whole.Nodes {
 		if !slices.Contains(v.Model.Nodes, n) {
 			became[n] = spec.BecomesClient
 		}
 	}
+
 	var out []spec.Operator
 	for _, n := range graph.Needed(v.Whole, outputs...) {
 		o := spec.Operator{Operator: cmp.Or(n.From, n.Op), Name: n.Name}
@@ -53,6 +59,7 @@ func (v *View) Operators(ctx context.Context) []spec.Operator {
 		if becomes == spec.BecomesNothing {
 			o.Why = graph.ProblemOf(n).Try
 		}
+
 		last := len(out) - 1
 		if last >= 0 && out[last].Name == o.Name && out[last].Operator == o.Operator {
 			o.Becomes, o.Why = out[last].Becomes, cmp.Or(out[last].Why, o.Why)
@@ -61,8 +68,10 @@ func (v *View) Operators(ctx context.Context) []spec.Operator {
 		if !slices.Contains(o.Becomes, becomes) {
 			o.Becomes = append(o.Becomes, becomes)
 		}
+
 		out = append(out, o)
 	}
+
 	return out
 }
 

@@ -30,15 +30,18 @@ func (in fileInputs) run(ctx context.Context, m *onnx.Model) (Outputs, error) {
 	if err != nil {
 		return Outputs{}, unevaluated(ctx, err)
 	}
+
 	out, err := outputsOf(a, values, len(in.places))
 	if err != nil {
 		return out, err
 	}
+
 	for i, v := range out.Numbers.Values {
 		if !(math.Abs(v) < num.ErrorMax) {
 			return out, invalidOutput(m, in.places[i/out.Numbers.Cols]+1, v)
 		}
 	}
+
 	return out, nil
 }
 
@@ -46,7 +49,8 @@ func fileInputsOf(t *inputs.Table) fileInputs {
 	probes := [][]inputs.Cell{slices.Clone(t.Rows[0]), slices.Clone(t.Rows[0])}
 	for i, col := range t.Client.Columns {
 		if col.Numeric() {
-			probes[0][i].Number, probes[1][i].Number = 0, 1
+			probes[0][i].Number = 0
+			probes[1][i].Number = 1
 		}
 	}
 	return fileInputs{t.Client.Given(t.Rows), t.Places, t.Client.Given(probes)}
@@ -85,18 +89,22 @@ func widenThresholds(
 		if n.Forest == nil {
 			continue
 		}
+
 		values, err := m.RunContext(ctx, probes, n.Inputs[0])
 		if err != nil || len(values[n.Inputs[0]].Values) < 2*n.Forest.Columns {
 			continue // The model accepts only real rows, and keeps its thresholds.
 		}
+
 		features := values[n.Inputs[0]].Values
-		node, forest := *n, *n.Forest
+		node := *n
+		forest := *n.Forest
 		node.Forest, out.Nodes[i], forest.Trees = &forest, &node, nil
 		for _, tree := range n.Forest.Trees {
 			forest.Trees = append(forest.Trees,
 				widened(tree, num.Grid{Rows: 2, Cols: len(features) / 2, Values: features}))
 		}
 	}
+
 	return &out
 }
 
@@ -109,7 +117,9 @@ func widened(tree onnx.Tree, features num.Grid) onnx.Tree {
 		if b.Test == "" {
 			continue
 		}
-		offset, one := features.Row(0)[b.Column], features.Row(1)[b.Column]
+
+		offset := features.Row(0)[b.Column]
+		one := features.Row(1)[b.Column]
 		by := num.Rounding * (math.Abs(b.Edge) + math.Abs(offset))
 		switch {
 		case offset == 0 && one == 1 || !(by < num.ErrorMax):

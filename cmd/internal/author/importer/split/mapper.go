@@ -36,6 +36,7 @@ func (m *Mapper) Affine(tensor string, atoms []string) (num.Affine, error) {
 	if err != nil {
 		return num.Affine{}, err
 	}
+
 	out := num.Affine{Offset: offset.Values, Shape: m.Shape(tensor)}
 	for at, atom := range atoms {
 		cols := m.Width(atom)
@@ -45,10 +46,12 @@ func (m *Mapper) Affine(tensor string, atoms []string) (num.Affine, error) {
 			if err := m.cancelled(); err != nil {
 				return num.Affine{}, err
 			}
+
 			g, err := m.run(tensor, atoms, at, first, min(step, cols-first))
 			if err != nil {
 				return num.Affine{}, err
 			}
+
 			for i := range g.Rows {
 				for r, v := range g.Row(i) {
 					if v != offset.Values[r] {
@@ -57,14 +60,17 @@ func (m *Mapper) Affine(tensor string, atoms []string) (num.Affine, error) {
 					}
 				}
 			}
+
 			if len(found) > weightsMax {
 				return num.Affine{}, layerTooLarge(tensor, offset.Cols, cols)
 			}
 		}
+
 		if len(found) > 0 {
 			out.Parts = append(out.Parts, num.MatrixOf(atom, offset.Cols, cols, found))
 		}
 	}
+
 	return out, nil
 }
 
@@ -77,8 +83,9 @@ const (
 
 func layerTooLarge(tensor string, rows, cols int) error {
 	return spec.Problem{
-		What: fmt.Sprintf("the layer that produces %s has %d inputs and %d outputs, too many to extract its "+
-			"weights",
+		What: fmt.Sprintf(
+			"the layer that produces %s has %d inputs and %d outputs, too many to extract its "+
+				"weights",
 			tensor, cols, rows),
 		Try: "use smaller images, fewer channels or a larger stride",
 	}
@@ -109,9 +116,11 @@ func (m *Mapper) Reaching(tensor string, atoms []string) []string {
 	for _, a := range atoms {
 		is[a] = true
 	}
+
 	if is[tensor] {
 		return []string{tensor}
 	}
+
 	want := map[string]bool{tensor: true}
 	for _, n := range slices.Backward(graph.Needed(m.Model, tensor)) {
 		for _, out := range n.Outputs {
@@ -122,15 +131,18 @@ func (m *Mapper) Reaching(tensor string, atoms []string) []string {
 			}
 		}
 	}
+
 	var out []string
 	if slices.ContainsFunc(m.Model.Inputs, func(in onnx.Value) bool { return want[in.Name] }) {
 		out = append(out, ClientVector)
 	}
+
 	for _, a := range atoms {
 		if want[a] && a != ClientVector {
 			out = append(out, a)
 		}
 	}
+
 	return out
 }
 
@@ -149,22 +161,27 @@ func (m *Mapper) run(tensor string, atoms []string, unit, first, count int) (num
 			given[atom] = &onnx.Tensor{Shape: append([]int{count}, m.Shape(atom)...), Values: g.Values}
 			continue
 		}
+
 		rows := make([][]inputs.Cell, count)
 		for i := range rows {
 			rows[i] = m.Client.Cells(g.Row(i))
 		}
+
 		maps.Copy(given, m.Client.Given(rows))
 	}
+
 	if t := given[tensor]; t != nil {
 		return graph.GridOf(t), nil
 	}
 	if !slices.Contains(atoms, ClientVector) { // the number of rows may matter
 		maps.Copy(given, m.Client.Given(make([][]inputs.Cell, count)))
 	}
+
 	values, err := m.Model.Run(given, tensor)
 	if err != nil {
 		return num.Grid{}, fmt.Errorf("%w: evaluate %s: %w", spec.ErrModel, tensor, err)
 	}
+
 	// A Squeeze removes the axis of a single row, so only the number of values is reliable.
 	g := num.Grid{Rows: count, Cols: num.Width(m.Shape(tensor)), Values: values[tensor].Values}
 	if len(g.Values) != g.Rows*g.Cols {

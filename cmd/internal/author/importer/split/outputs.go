@@ -38,6 +38,7 @@ func outputsOf(a graph.Answer, values map[string]*onnx.Tensor, n int) (Outputs, 
 			return out, notPerRow(name) // It is a constant.
 		}
 	}
+
 	if a.Numbers != "" {
 		// skl2onnx flattens the outputs of a network into one column, so the shape is no guide.
 		v := values[a.Numbers].Values
@@ -46,8 +47,10 @@ func outputsOf(a graph.Answer, values map[string]*onnx.Tensor, n int) (Outputs, 
 		}
 		out.Numbers = num.Grid{Rows: n, Cols: len(v) / n, Values: v}
 	}
+
 	if a.Label != "" {
-		if out.Labels = graph.TextsOf(values[a.Label]); len(out.Labels) != n {
+		out.Labels = graph.TextsOf(values[a.Label])
+		if len(out.Labels) != n {
 			return out, notPerRow(a.Label)
 		}
 	}
@@ -69,6 +72,7 @@ func SettleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 		notes = append(notes, "the isotonic calibration interpolates between its points, as in "+
 			"scikit-learn; skl2onnx writes the nearest point into the file")
 	}
+
 	a := graph.AnswerOf(m)
 	var names, others []string
 	scalars := a.Label == ""
@@ -79,6 +83,7 @@ func SettleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 			others = append(others, o.Name)
 		}
 	}
+
 	switch {
 	case scalars && len(names) > 1:
 		var joined string
@@ -89,6 +94,7 @@ func SettleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 	case others != nil:
 		notes = append(notes, "the Brain leaves out these outputs of the file: "+show.List(others))
 	}
+
 	return m, notes
 }
 

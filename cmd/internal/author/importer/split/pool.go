@@ -13,6 +13,7 @@ func (v *View) AveragePools() {
 	if replaced == 0 {
 		return
 	}
+
 	whole := *v.Whole
 	whole.Nodes = slices.Clone(whole.Nodes)
 	for i, n := range whole.Nodes {
@@ -20,6 +21,9 @@ func (v *View) AveragePools() {
 			whole.Nodes[i] = model.Nodes[at]
 		}
 	}
-	v.Unpooled, v.Model, v.Whole = v.Model, model, &whole
+
+	v.Unpooled = v.Model
+	v.Model = model
+	v.Whole = &whole
 	v.Analysis = graph.Analyse(model, v.Ending.Scores, v.Shape)
 }

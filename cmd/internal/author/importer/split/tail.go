@@ -37,9 +37,11 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 			last[in] = i
 		}
 	}
+
 	for _, o := range outputs {
 		last[o] = len(nodes)
 	}
+
 	live := make(map[string]bool)
 	var out []string
 	look := func() {
@@ -47,11 +49,13 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 			out = slices.AppendSeq(out, maps.Keys(live))
 		}
 	}
+
 	for _, in := range m.Inputs {
 		if _, used := last[in.Name]; used {
 			live[in.Name] = true
 		}
 	}
+
 	look()
 	for i, n := range nodes {
 		for _, t := range n.Outputs {
@@ -66,6 +70,7 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 		}
 		look()
 	}
+
 	return slices.Compact(out)
 }
 
@@ -82,28 +87,38 @@ type tail struct {
 func (v *View) findEnding(n int) error {
 	t := &tail{View: v, answer: graph.AnswerOf(v.Model)}
 	var err error
-	if t.want, err = outputsOf(t.answer, v.Values, n); err != nil {
+	t.want, err = outputsOf(t.answer, v.Values, n)
+	if err != nil {
 		return err
 	}
+
 	var ok bool
-	if v.Ending, ok = t.votes(); ok {
+	v.Ending, ok = t.votes()
+	if ok {
 		return nil
 	}
+
 	if t.answer.Numbers != "" {
-		if v.Ending, ok = t.search(); ok {
+		v.Ending, ok = t.search()
+		if ok {
 			return t.extend()
 		}
 	}
+
 	if t.answer.Label != "" {
-		t.answer.Numbers, t.want.Numbers = "", num.Grid{Rows: n}
-		if v.Ending, ok = t.search(); ok {
+		t.answer.Numbers = ""
+		t.want.Numbers = num.Grid{Rows: n}
+		v.Ending, ok = t.search()
+		if ok {
 			v.Ending.Alone = true
 			return nil
 		}
 	}
+
 	if err := graph.Analyse(v.Model, t.answer.Outputs()[0], v.Shape).Refusal(); err != nil {
 		return err
 	}
+
 	return spec.Problem{
 		What: "the model's outputs do not follow from one list of scores for each row",
 		Try:  "export the model with its scores or probabilities as the only output",
@@ -119,18 +134,21 @@ func (t *tail) search() (Ending, bool) {
 	} else if !slices.Contains(all, t.answer.Numbers) {
 		all = append(all, t.answer.Numbers)
 	}
+
 	weighted := func(tensor string) bool {
 		return slices.ContainsFunc(graph.Needed(t.Model, tensor), hasWeights)
 	}
 	if first := slices.IndexFunc(all, weighted); first > 0 && t.answer.Numbers != "" {
 		all = all[first:] // Saturated probabilities can follow from the inputs by coincidence.
 	}
+
 	bias, lastWins := t.labelBias()
 	for _, cut := range all {
 		scores, ok := t.rowsOf(cut)
 		if !ok || t.answer.Numbers == "" && !computable(t.Model, cut) {
 			continue
 		}
+
 		for _, mix := range [][]float64{{0, 1}, {-1, 1}, nil} {
 			if mix != nil && scores.Cols != 2 {
 				continue
@@ -144,10 +162,12 @@ func (t *tail) search() (Ending, bool) {
 				}
 			}
 		}
+
 		if e, ok := t.platt(cut, scores); ok {
 			return e, true
 		}
 	}
+
 	return Ending{}, false
 }
 
@@ -211,6 +231,7 @@ func (t *tail) votes() (Ending, bool) {
 			return e, ok
 		}
 	}
+
 	return Ending{}, false
 }
 
@@ -223,26 +244,35 @@ func (t *tail) platt(cut string, scores num.Grid) (Ending, bool) {
 	if scores.Cols != 1 || p.Cols != 2 || !slices.ContainsFunc(t.Model.Nodes, svm) {
 		return Ending{}, false
 	}
+
 	// Fit a line to the logits. Those of confident answers are imprecise, and weigh little.
 	var all, x, y, xx, xy float64
 	for i, s := range scores.Values {
-		no, yes := p.Row(i)[0], p.Row(i)[1]
+		no := p.Row(i)[0]
+		yes := p.Row(i)[1]
 		if w := no * no * yes * yes; w > 0 {
 			logit := math.Log(yes / no)
-			all, x, y, xx, xy = all+w, x+w*s, y+w*logit, xx+w*s*s, xy+w*s*logit
+			all = all + w
+			x = x + w*s
+			y = y + w*logit
+			xx = xx + w*s*s
+			xy = xy + w*s*logit
 		}
 	}
+
 	factor := (all*xy - x*y) / (all*xx - x*x)
 	e := Ending{
 		Scores: cut, Steps: Forms(recipe.Sigmoid), Mix: []float64{factor}, Plus: (y - factor*x) / all,
 		coupled: true,
 	}
+
 	unbiased := e
 	atZero := e.Numbers([]float64{0})
 	e.Bias = []float64{atZero[1], atZero[0]}
 	if t.fits(t.Model, &e, scores) {
 		return e, true
 	}
+
 	ok := t.fits(t.Model, &unbiased, scores)
 	return unbiased, ok
 }
@@ -262,18 +292,22 @@ func (t *tail) fits(m *onnx.Model, e *Ending, scores num.Grid) bool {
 			return false
 		}
 	}
+
 	if t.want.Labels == nil {
 		return !e.Least && t.accounts(m, *e)
 	}
+
 	classes := t.classes(*e, numbers)
 	if len(classes) < 2 || len(classes) != len(numbers[0]) {
 		return false
 	}
+
 	for i, row := range numbers {
 		if !e.allows(row, classes, t.want.Labels[i], 0) {
 			return false
 		}
 	}
+
 	e.Classes = classes
 	return t.accounts(m, *e)
 }
@@ -291,6 +325,7 @@ func (e Ending) reproduces(numbers, want []float64, unit float64) bool {
 	if len(want) == 1 && len(numbers) == 2 && e.EndsIn(recipe.Sigmoid, recipe.Margin) {
 		numbers = numbers[1:] // The second of two classes stands for both.
 	}
+
 	return len(want) == 0 || slices.EqualFunc(numbers, want, func(have, want float64) bool {
 		return have == want || math.Abs(have-want) <= tolerance*max(unit, math.Abs(want)) // false for NaN
 	})
@@ -299,7 +334,8 @@ func (e Ending) reproduces(numbers, want []float64, unit float64) bool {
 // allows reports whether a label is the one that the ending picks, or is tied with it up to
 // rounding and a further slack.
 func (e Ending) allows(numbers []float64, classes []string, label string, slack float64) bool {
-	at, top := slices.Index(classes, label), e.Merit(numbers, e.Best(numbers))
+	at := slices.Index(classes, label)
+	top := e.Merit(numbers, e.Best(numbers))
 	return at >= 0 && top-e.Merit(numbers, at) <= num.Tolerance*max(1, math.Abs(top))+slack
 }
 
@@ -309,15 +345,19 @@ func (t *tail) classes(e Ending, numbers [][]float64) []string {
 	if t.answer.Names != nil {
 		return t.answer.Names
 	}
+
 	names := Indices(len(numbers[0]))
 	if t.answer.Indexed {
 		return names
 	}
+
 	for i := range names {
 		names[i] = "class " + names[i]
 	}
+
 	for i, row := range numbers {
 		names[e.Best(row)] = t.want.Labels[i]
 	}
+
 	return names
 }

@@ -51,11 +51,13 @@ func (t *tail) accounts(m *onnx.Model, e Ending) bool {
 	if slices.ContainsFunc(s.nodes, func(n *onnx.Node) bool { return n.Forest != nil }) {
 		return false
 	}
+
 	atoms, trees := s.atoms()
 	lines := linesMin
 	for _, f := range trees {
 		lines = max(lines, f.Targets+1)
 	}
+
 	random := learn.NewRandom(1)
 	for line := range lines {
 		ends := make(map[string]*onnx.Tensor)
@@ -70,13 +72,16 @@ func (t *tail) accounts(m *onnx.Model, e Ending) bool {
 					values[i] = 2*random.Float64() - 1
 				}
 			}
+
 			ends[atom] = &onnx.Tensor{Shape: shape, Values: values}
 		}
+
 		ends, err := runFrom(m, ends, s.starts)
 		if err != nil || !s.agreesAlong(ends, positions(len(trees) > 0)) {
 			return false
 		}
 	}
+
 	return true
 }
 
@@ -88,12 +93,15 @@ func (s *sweep) findNodes() {
 	for _, n := range graph.Needed(s.model, s.ending.Scores) {
 		before[n] = true
 	}
-	read, made := make(map[string]bool), make(map[string]bool)
+
+	read := make(map[string]bool)
+	made := make(map[string]bool)
 	for _, n := range all {
 		for _, in := range n.Inputs {
 			read[in] = read[in] || !before[n] && n.Op != "Shape" && s.varies(in)
 		}
 	}
+
 	for _, n := range all {
 		follows := slices.ContainsFunc(n.Inputs, func(in string) bool { return read[in] || made[in] })
 		if before[n] && (!follows || n.Forest != nil) {
@@ -105,6 +113,7 @@ func (s *sweep) findNodes() {
 			made[out] = out != ""
 		}
 	}
+
 	s.starts = slices.DeleteFunc(num.Distinct(append(s.starts, s.ending.Scores)),
 		func(name string) bool {
 			return made[name] || !s.varies(name)
@@ -118,13 +127,16 @@ func (s *sweep) varies(tensor string) bool {
 // atoms returns the tensors of which the starts are affine functions, and the trees of those that
 // are sums of leaves.
 func (s *sweep) atoms() (atoms []string, trees map[string]*onnx.Forest) {
-	made, seen := graph.Producers(s.model), make(map[string]bool)
+	made := graph.Producers(s.model)
+	seen := make(map[string]bool)
 	trees = make(map[string]*onnx.Forest)
 	for open := slices.Clone(s.starts); len(open) > 0; {
 		name := open[len(open)-1]
-		if open = open[:len(open)-1]; seen[name] {
+		open = open[:len(open)-1]
+		if seen[name] {
 			continue
 		}
+
 		seen[name] = true
 		n := made[name]
 		var varying []string
@@ -132,9 +144,11 @@ func (s *sweep) atoms() (atoms []string, trees map[string]*onnx.Forest) {
 			varying = slices.DeleteFunc(slices.Clone(n.Inputs),
 				func(in string) bool { return !s.varies(in) })
 		}
+
 		switch {
 		case n != nil && n.Forest != nil:
-			atoms, trees[name] = append(atoms, name), n.Forest
+			atoms = append(atoms, name)
+			trees[name] = n.Forest
 		case n != nil && (n.Op == "Shape" || n.Op == "Size" || n.Op == "ConstantOfShape" ||
 			n.Kind() == onnx.Linear ||
 			n.Kind() == onnx.Product && len(varying) == 1 && !graph.Divides(n, varying[0])):
@@ -143,30 +157,38 @@ func (s *sweep) atoms() (atoms []string, trees map[string]*onnx.Forest) {
 			atoms = append(atoms, name)
 		}
 	}
+
 	return atoms, trees
 }
 
 // extremeSum returns the sum of those leaves, one from each tree, in which a target times sign is
 // largest. The lines take the targets in turn, and then the sum of all.
 func extremeSum(f *onnx.Forest, line int, sign float64) []float64 {
-	target, sum := line%(f.Targets+1), make([]float64, f.Targets)
+	target := line % (f.Targets + 1)
+	sum := make([]float64, f.Targets)
 	for _, tree := range f.Trees {
-		best, top := []float64(nil), math.Inf(-1)
+		best := []float64(nil)
+		top := math.Inf(-1)
 		for i := range tree {
-			leaf, size := &tree[i], 0.0
+			leaf := &tree[i]
+			size := 0.0
 			for k, v := range leaf.Adds {
 				if k == target || target == f.Targets {
 					size += sign * v
 				}
 			}
+
 			if leaf.Test == "" && size > top {
-				best, top = leaf.Adds, size
+				best = leaf.Adds
+				top = size
 			}
 		}
+
 		for k, v := range best {
 			sum[k] += v
 		}
 	}
+
 	return sum
 }
 
@@ -210,71 +232,85 @@ func (s *sweep) agreesAlong(ends map[string]*onnx.Tensor, at []float64) bool {
 	for i := 1; i < len(points); i++ {
 		gaps = append(gaps, [2]stop{points[i-1], points[i]})
 	}
+
 	for round := 0; ok && round < halvings; round++ {
 		gaps = slices.DeleteFunc(gaps, func(g [2]stop) bool {
 			return slices.Equal(g[0].conditions, g[1].conditions) ||
 				math.Nextafter(g[0].at, g[1].at) == g[1].at
 		})
+
 		if len(gaps) == 0 {
 			break
 		}
+
 		at = at[:0]
 		for _, g := range gaps {
 			at = append(at, (g[0].at+g[1].at)/2)
 		}
+
 		points, ok = s.compare(ends, at)
 		for i, middle := range points {
 			gaps = append(gaps, [2]stop{middle, gaps[i][1]})
 			gaps[i][1] = middle
 		}
 	}
+
 	return ok
 }
 
 // compare evaluates the graph at positions on a line, and reports whether the ending agrees with it
 // wherever the model has an answer.
 func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []stop, ok bool) {
-	want, size := append(s.answer.Outputs(), s.ending.Scores), 1
+	want := append(s.answer.Outputs(), s.ending.Scores)
+	size := 1
 	for _, n := range s.nodes {
 		if conditional(n) {
 			want = append(want, n.Inputs...)
 		}
 		size += num.Width(s.Shape(n.Outputs[0]))
 	}
+
 	for batch := range slices.Chunk(at, max(1, pointValuesMax/size)) {
 		rows := len(batch) + 1 // With two rows or more, a Squeeze cannot remove the batch.
 		given := make(map[string]*onnx.Tensor)
 		for _, name := range s.starts {
 			given[name] = along(ends[name], append(slices.Clone(batch), 0))
 		}
+
 		values, err := runFrom(s.model, given, want)
 		if err != nil {
 			return nil, false
 		}
+
 		out, err := outputsOf(s.answer, values, rows)
 		if err != nil {
 			return nil, false
 		}
+
 		scores := graph.GridOf(values[s.ending.Scores])
 		for i, position := range batch {
 			numbers := s.ending.Numbers(scores.Row(i))
 			if !s.agrees(numbers, num.MaxAbs(scores.Row(i)), out, i) {
 				return nil, false
 			}
+
 			p := stop{position, s.conditions(values, i, rows)}
 			if out.Labels != nil {
 				p.conditions = append(p.conditions, s.ending.Best(numbers),
 					slices.Index(s.ending.Classes, out.Labels[i]))
 			}
+
 			points = append(points, p)
 		}
 	}
+
 	return points, true
 }
 
 // along returns a row for each position on the line through the two rows of a tensor.
 func along(ends *onnx.Tensor, at []float64) *onnx.Tensor {
-	g, out := graph.GridOf(ends), &onnx.Tensor{Shape: append([]int{len(at)}, ends.Shape[1:]...)}
+	g := graph.GridOf(ends)
+	out := &onnx.Tensor{Shape: append([]int{len(at)}, ends.Shape[1:]...)}
 	for _, position := range at {
 		for i, from := range g.Row(0) {
 			out.Values = append(out.Values, from+float64(position*(g.Row(1)[i]-from)))
@@ -303,7 +339,8 @@ func (s *sweep) conditions(values map[string]*onnx.Tensor, row, rows int) (out [
 	}
 	for _, n := range s.nodes {
 		for k := 0; k < len(n.Inputs) && conditional(n); k++ {
-			x, limits := elements(n.Inputs[0]), []float64{0}
+			x := elements(n.Inputs[0])
+			limits := []float64{0}
 			if k > 0 {
 				limits = elements(n.Inputs[k])
 			}
@@ -322,11 +359,13 @@ func (s *sweep) agrees(numbers []float64, size float64, out Outputs, row int) bo
 		!num.Finite(num.MaxAbs(numbers)) {
 		return true
 	}
+
 	// The unit of small numbers, such as rates of claims, is that of the rows.
 	unit := min(1, num.MaxAbs(s.want.Numbers.Values))
 	if s.ending.coupled { // A sweep finds libsvm's largest error, which adds to that of the fit.
 		unit = 2
 	}
+
 	return s.ending.reproduces(numbers, out.Numbers.Row(row), unit) && (out.Labels == nil ||
 		s.ending.allows(numbers, s.ending.Classes, out.Labels[row], size*0x1p-22))
 }

@@ -44,6 +44,7 @@ func (t *tail) extend() error {
 	if e.Mix != nil || scores.Cols > chainsMax {
 		return nil
 	}
+
 	r := &tracer{tail: t, made: graph.Producers(t.Model), sources: make(map[*onnx.Node][]*chain)}
 	if ends := r.calibrators(e.Scores, make(map[string]bool)); len(ends) > 0 {
 		group := scores.Cols
@@ -56,27 +57,32 @@ func (t *tail) extend() error {
 			}
 		}
 	}
+
 	if ends := r.voters(e.Scores); len(ends) > 0 {
 		times := &recipe.TimesNumbers{Numbers: slices.Repeat([]float64{float64(len(ends))}, len(ends))}
 		if ok, err := r.adopt(ends, times, &recipe.Average{Classes: 1}); ok || err != nil {
 			return err
 		}
 	}
+
 	if ends := r.logits(e.Scores); len(ends) > 0 {
 		average := &recipe.Average{Classes: scores.Cols}
 		if ok, err := r.adopt(ends, &recipe.Form{Form: recipe.Exp}, average); ok || err != nil {
 			return err
 		}
 	}
+
 	if scores.Cols == 1 {
 		if ok, err := r.adoptSum(element{e.Scores, 0}); ok || err != nil {
 			return err
 		}
 	}
+
 	ends := make([]element, scores.Cols)
 	for i := range ends {
 		ends[i] = element{e.Scores, i}
 	}
+
 	_, err := r.adopt(ends)
 	return err
 }
@@ -100,7 +106,9 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 		total    int
 		gained   = len(then) > 0 && isForm(then[0], recipe.Exp)
 	)
-	given, first := make(map[string]*onnx.Tensor), make(map[string]int)
+
+	given := make(map[string]*onnx.Tensor)
+	first := make(map[string]int)
 	for i, end := range ends {
 		c, _ := r.trace(end)
 		gained = gained || !c.affine()
@@ -108,15 +116,19 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 			step.Score = i
 			steps = append(steps, &step)
 		}
+
 		if name := c.from.tensor; given[name] == nil {
 			given[name], first[name], tensors = r.Values[name], total, append(tensors, name)
 			total += num.Width(r.Shape(name))
 		}
+
 		elements = append(elements, first[c.from.tensor]+c.from.at)
 	}
+
 	if !gained {
 		return false, nil
 	}
+
 	e := r.Ending
 	m, name := r.Model.Joined(tensors, elements)
 	e.Scores, e.Steps, e.members = name, slices.Concat(steps, then, e.Steps), len(ends)
@@ -124,6 +136,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 	for _, n := range m.Nodes[len(r.Model.Nodes):] {
 		want = append(want, n.Outputs[0])
 	}
+
 	joined, err := m.Run(given, want...)
 	if err != nil {
 		return false, fmt.Errorf("%w: join the scores: %w", spec.ErrModel, err)
@@ -131,7 +144,9 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 	if !r.fits(m, &e, graph.GridOf(joined[name])) {
 		return false, nil
 	}
-	r.Model, r.Ending = m, e
+
+	r.Model = m
+	r.Ending = e
 	maps.Copy(r.Values, joined)
 	return true, nil
 }
@@ -143,14 +158,17 @@ func (r *tracer) calibrators(tensor string, seen map[string]bool) (ends []elemen
 	if n == nil || seen[tensor] || hasWeights(n) {
 		return nil
 	}
+
 	seen[tensor] = true
 	if g, ok := r.rowsOf(tensor); ok && g.Cols == 1 &&
 		(n.Op == "Interpolate" || n.Op == "Div" && r.Model.Constants[n.Inputs[0]] != nil) {
 		return []element{{tensor, 0}}
 	}
+
 	for _, in := range n.Inputs {
 		ends = append(ends, r.calibrators(in, seen)...)
 	}
+
 	return ends
 }
 
@@ -161,12 +179,14 @@ func (r *tracer) voters(tensor string) (ends []element) {
 	if n == nil || n.Op != "Sum" || len(n.Inputs) > chainsMax {
 		return nil
 	}
+
 	for _, in := range n.Inputs {
 		if g, ok := r.rowsOf(in); !ok || g.Cols != 2 {
 			return nil
 		}
 		ends = append(ends, element{in, 1})
 	}
+
 	return ends
 }
 
@@ -176,19 +196,23 @@ func (r *tracer) logits(tensor string) (ends []element) {
 	if n == nil || n.Op != "Sum" || len(graph.Forests(r.Model, tensor)) == 0 {
 		return nil
 	}
+
 	for _, in := range n.Inputs {
 		if _, ok := r.rowsOf(in); !ok {
 			return nil
 		}
+
 		_, c := r.trace(element{in, 0})
 		softmax := r.made[c.from.tensor]
 		if softmax == nil || softmax.Op != "Softmax" || len(ends) > chainsMax {
 			return nil
 		}
+
 		for class := range num.Width(r.Shape(softmax.Inputs[0])) {
 			ends = append(ends, element{softmax.Inputs[0], class})
 		}
 	}
+
 	return ends
 }
 
@@ -200,6 +224,7 @@ func (r *tracer) adoptSum(end element) (bool, error) {
 	if n == nil || n.Op != "Sum" || len(n.Inputs) > chainsMax {
 		return false, nil
 	}
+
 	var ends []element
 	for _, in := range n.Inputs {
 		if g, ok := r.rowsOf(in); !ok || g.Cols != num.Width(r.Shape(c.from.tensor)) {
@@ -207,10 +232,12 @@ func (r *tracer) adoptSum(end element) (bool, error) {
 		}
 		ends = append(ends, element{in, c.from.at})
 	}
+
 	then := Forms(recipe.Sum)
 	for _, step := range c.steps {
 		then = append(then, &step)
 	}
+
 	return r.adopt(ends, then...)
 }
 
@@ -222,12 +249,14 @@ func hasWeights(n *onnx.Node) bool {
 // trace returns the longest chain that ends at an element. It leaves the affine steps before the
 // first other function to the node, which computes them at no cost. The second result has them too.
 func (r *tracer) trace(end element) (kept, c chain) {
-	kept, c = chain{from: end}, chain{from: end}
+	kept = chain{from: end}
+	c = chain{from: end}
 	for {
 		n := r.made[c.from.tensor]
 		if n == nil || hasWeights(n) || n.Outputs[0] != c.from.tensor {
 			return kept, c
 		}
+
 		if argument, steps := r.function(n); steps != nil {
 			c = chain{element{argument, c.from.at}, append(steps, c.steps...)}
 			kept = c
@@ -236,11 +265,14 @@ func (r *tracer) trace(end element) (kept, c chain) {
 		if _, ok := r.sources[n]; !ok {
 			r.sources[n] = r.probe(n)
 		}
+
 		if r.sources[n] == nil || r.sources[n][c.from.at] == nil {
 			return kept, c
 		}
+
 		source := r.sources[n][c.from.at]
-		if c = (chain{source.from, slices.Concat(source.steps, c.steps)}); c.steps == nil {
+		c = (chain{source.from, slices.Concat(source.steps, c.steps)})
+		if c.steps == nil {
 			kept = c // The tensor that this element was copied to may hold functions of others.
 		}
 	}
@@ -259,6 +291,7 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 	if len(n.Inputs) == 0 {
 		return "", nil
 	}
+
 	// scalar returns NaN for an input that is not one constant number.
 	scalar := func(input int, otherwise float64) float64 {
 		if input >= len(n.Inputs) || n.Inputs[input] == "" {
@@ -269,6 +302,7 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		}
 		return math.NaN()
 	}
+
 	argument, positive := n.Inputs[0], call(recipe.ApplyClip, 0, math.MaxFloat64)
 	switch n.Op {
 	case "Abs", "Exp", "Log", "Sigmoid", "Softplus", "Tanh":
@@ -290,14 +324,17 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 			limits[num.Bit(n.Op == "Min")] = scalar(bound, 0)
 			argument, steps = n.Inputs[1-bound], call(recipe.ApplyClip, limits...)
 		}
+
 	case "Mul":
 		if n.Inputs[1] == argument {
 			steps = call(recipe.ApplyPower, 2)
 		}
+
 	case "Div":
 		if scale := call(recipe.ApplyAffine, scalar(0, 1), 0); scale != nil {
 			argument, steps = n.Inputs[1], append(call(recipe.ApplyPower, -1), scale...)
 		}
+
 	case "Interpolate":
 		var points []float64
 		for i, x := range n.Floats("x") {
@@ -305,6 +342,7 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		}
 		steps = call(recipe.ApplyInterpolate, points...)
 	}
+
 	if _, ok := r.rowsOf(argument); !ok ||
 		num.Width(r.Shape(argument)) != num.Width(r.Shape(n.Outputs[0])) {
 		return "", nil
@@ -325,32 +363,38 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 			}
 		}
 	}
+
 	scales := n.Kind() == onnx.Product && len(open) == 1 && n.Inputs[0] != n.Inputs[1] &&
 		!graph.Divides(n, open[0])
 	cols := num.Width(r.Shape(n.Outputs[0]))
 	if n.Kind() != onnx.Linear && !scales || from == nil || max(len(from), cols) > chainsMax {
 		return nil
 	}
+
 	rows := 1 + len(from) // The first row has only zeros.
 	given := make(map[string]*onnx.Tensor)
 	for _, in := range open {
 		shape := append([]int{rows}, r.Shape(in)...)
 		given[in] = &onnx.Tensor{Shape: shape, Values: make([]float64, num.Width(shape))}
 	}
+
 	for i, e := range from {
 		graph.GridOf(given[e.tensor]).Row(1 + i)[e.at] = 1
 	}
+
 	values, err := r.Model.Run(given, n.Outputs[0])
 	if err != nil || len(values[n.Outputs[0]].Values) != rows*cols {
 		return nil
 	}
+
 	g := num.Grid{Rows: rows, Cols: cols, Values: values[n.Outputs[0]].Values}
 	out := make([]*chain, cols)
 	for c, offset := range g.Row(0) {
 		count := 0
 		for i, e := range from {
 			if factor := g.Row(1 + i)[c] - offset; factor != 0 {
-				out[c], count = &chain{from: e}, count+1
+				out[c] = &chain{from: e}
+				count = count + 1
 				if factor != 1 || offset != 0 {
 					out[c].steps = call(recipe.ApplyAffine, factor, offset)
 				}
@@ -360,5 +404,6 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 			out[c] = nil
 		}
 	}
+
 	return out
 }

@@ -55,6 +55,7 @@ func (v *View) look(ctx context.Context, t *inputs.Table) error {
 	if err != nil {
 		return err
 	}
+
 	t.Client.LayOut()
 	v.Model = m
 	a := graph.AnswerOf(m)
@@ -65,12 +66,15 @@ func (v *View) look(ctx context.Context, t *inputs.Table) error {
 				"outputs",
 		}
 	}
-	if v.Values, err = tensorsOf(ctx, m, t, a); err != nil {
+
+	v.Values, err = tensorsOf(ctx, m, t, a)
+	if err != nil {
 		return err
 	}
 	if err := v.findEnding(len(t.Rows)); err != nil {
 		return err
 	}
+
 	v.Analysis = graph.Analyse(v.Model, v.Ending.Scores, v.Shape)
 	t.Client.AllowOutside(v.HasTrees(), len(v.Analysis.Steps) == 1)
 	return nil
@@ -98,17 +102,20 @@ func tensorsOf(
 		maps.Copy(values, given)
 		return values, nil
 	}
+
 	var all []string
 	full := a.Outputs()
 	for _, n := range graph.Needed(m, a.Outputs()...) {
 		all = append(all, n.Outputs...)
 	}
+
 	all = slices.DeleteFunc(all, func(t string) bool { return t == "" })
 	const few = 2
 	values, err := run(t.Rows[len(t.Rows)-few:], all)
 	if err != nil {
 		return nil, err
 	}
+
 	narrow := cuts(m, a.Outputs()...)
 	for _, name := range all {
 		n := len(values[name].Values) / few
@@ -116,10 +123,12 @@ func tensorsOf(
 			full = append(full, name)
 		}
 	}
+
 	more, err := run(t.Rows, num.Distinct(full))
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range a.Outputs() {
 		if values[name] != nil && !endsWith(more[name].Values, values[name].Values) {
 			return nil, spec.Problem{
@@ -128,6 +137,7 @@ func tensorsOf(
 			}
 		}
 	}
+
 	maps.Copy(values, more)
 	return values, nil
 }

@@ -90,6 +90,7 @@ func checkOptions(o spec.Options, m *additive.Model) error {
 				"only to ONNX files",
 			Try: "omit them",
 		}
+
 	case products != nil && o.Sealed && !o.PublicProducts:
 		return spec.Problem{
 			What: "members cannot multiply or divide two numbers without bands, so clients would compute the " +
@@ -97,17 +98,20 @@ func checkOptions(o spec.Options, m *additive.Model) error {
 			Try: "allow that with --public-products, which keeps the coefficients secret, or divide one of " +
 				"the numbers into bands",
 		}
+
 	case o.Data == "" && (len(o.Label) > 0 || len(o.Original) > 0 || len(o.Formulas) > 0 ||
 		len(o.CheckedColumns()) > 0 || o.RoundCuts != 0):
 		return spec.Problem{
 			What: "--label, --original, --scores, --formula and --round-cuts need rows",
 			Try:  "pass those with --data",
 		}
+
 	case m.Points && o.Reasons != nil && o.Adverse == "":
 		return spec.Problem{
 			What: "reasons need the adverse end of the points",
 			Try:  "pass --adverse low if few points lead to a refusal, and otherwise --adverse high",
 		}
+
 	case o.Data == "" && o.Reasons != nil && o.TrainingRows == "":
 		return spec.Problem{
 			What: "reasons compare a row with the average row, which the model does not record",
@@ -158,6 +162,7 @@ func (a *Conversion) lower(rows [][]float64) error {
 				unbounded.Fields[0]+"=LOW,HIGH"),
 		}
 	}
+
 	if err != nil {
 		return spec.Problem{What: err.Error()}
 	}
@@ -194,7 +199,8 @@ func (a *Conversion) evaluate() *split.View {
 
 // prepareJob sets the job, and gives the ensemble the model's reason codes.
 func (a *Conversion) prepareJob(v *split.View) error {
-	o, t := a.options, a.Table
+	o := a.options
+	t := a.Table
 	if at := slices.IndexFunc(v.File.Numbers.Values, func(x float64) bool {
 		return !num.Finite(x)
 	}); at >= 0 {

@@ -19,7 +19,8 @@ func (a *Conversion) readRows() (err error) {
 	if a.options.Data != "" {
 		raw, err = spec.ReadFile(a.options.Data, spec.TableBytesMax)
 	} else {
-		a.options.Encoding, a.options.Sheet = "", ""
+		a.options.Encoding = ""
+		a.options.Sheet = ""
 		raw, err = a.generateRows()
 	}
 	if err != nil {

@@ -93,7 +93,8 @@ func (tr *translation) add(
 	}
 
 	middle := len(n.Children) / 2
-	no, yes := someChildren(n, 0, middle), someChildren(n, middle, len(n.Children))
+	no := someChildren(n, 0, middle)
+	yes := someChildren(n, middle, len(n.Children))
 	q, inverted := tr.question(n.Field, n.Cuts[middle-1])
 	if inverted {
 		no, yes = yes, no
@@ -130,7 +131,8 @@ func (tr *translation) question(field int, cut float64) (q ensemble.Question, in
 			}
 		}
 	case cut == additive.Missing:
-		q.Missing, inverted = true, true
+		q.Missing = true
+		inverted = true
 	default:
 		q.Exact, q.Thresholds = []float64{cut}, []float32{num.Narrow(cut)}
 	}
@@ -175,6 +177,7 @@ func (tr *translation) translate(from *additive.Formula) *inputs.Formula {
 			operands = append(operands, tr.translate(operand))
 		}
 		f = tr.Apply(from.Op, operands...)
+
 	case from.Field < 0:
 		f = tr.Constant(from.Number)
 	case tr.forest.Fields[from.Field].Formula != nil:
@@ -189,7 +192,8 @@ func (tr *translation) translate(from *additive.Formula) *inputs.Formula {
 
 // completeClient gives the columns their public ranges, and computes the new ones for all rows.
 func (tr *translation) completeClient() {
-	t, c := tr.Table, tr.Table.Client
+	t := tr.Table
+	c := tr.Table.Client
 	for field, at := range tr.ColumnOf {
 		col := &c.Columns[at]
 		col.Limits = limitsOf(&tr.forest.Fields[field])
