@@ -100,5 +100,9 @@ func commands() []command {
 // verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
 func verify(env *cli.Env) *cobra.Command {
 	return proof.NewVerify(env,
-		account.CheckpointVerifier(), account.ReceiptVerifier(), study.ResultVerifier(), tasks.PlacementVerifier())
+		account.CheckpointVerifier(),
+		account.ReceiptVerifier(),
+		study.ResultVerifier(),
+		tasks.PlacementVerifier(),
+	)
 }

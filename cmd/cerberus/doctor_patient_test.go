@@ -194,6 +194,9 @@ func corruptBlobs(t *testing.T, dataDir string) {
 
 // reportedFinding is an entry in the output of `cerberus doctor --json`.
 type reportedFinding struct {
-	Check, Detail        string
-	OK, Warning, Skipped bool
+	Check   string `json:"check"`
+	Detail  string `json:"detail"`
+	OK      bool   `json:"ok"`
+	Warning bool   `json:"warning"`
+	Skipped bool   `json:"skipped"`
 }

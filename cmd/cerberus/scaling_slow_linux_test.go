@@ -178,7 +178,9 @@ func (c *chartCluster) serve() *exec.Cmd {
 		apikeys.Variable+"=key")
 	cmd.Stderr = c.t.Output()
 	out, err := cmd.StdoutPipe()
-	var at struct{ URL string }
+	var at struct {
+		URL string `json:"url"`
+	}
 	c.check(errors.Join(err, cmd.Start(), json.NewDecoder(out).Decode(&at)))
 	c.at = at.URL
 	return cmd
@@ -288,7 +290,9 @@ func TestScalingGuide(t *testing.T) {
 		t.Errorf("%d rows were left before %d calls, but seal set reports %+v", left, changing, r)
 	}
 
-	var books struct{ Buyers []*billing.Buyer }
+	var books struct {
+		Buyers []*billing.Buyer `json:"buyers"`
+	}
 	c.decode(&books, "vendor", "seal", "reconcile", "risk")
 	if b := books.Buyers[0]; b.Quota != bought || int(b.Unused) != left-changing {
 		t.Errorf("%d of %d rows are left, but seal reconcile reports %+v", left-changing, bought, b)

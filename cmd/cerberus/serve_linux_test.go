@@ -89,7 +89,9 @@ func (s *shop) sidecar() *exec.Cmd {
 	cmd.Args = append(cmd.Args, "--listen=127.0.0.1:0", "--predictions=probabilities")
 	cmd.Env, cmd.Stderr = append(cmd.Env, apikeys.Variable+"=key"), s.t.Output()
 	out, err := cmd.StdoutPipe()
-	var at struct{ URL string }
+	var at struct {
+		URL string `json:"url"`
+	}
 	s.check(errors.Join(err, cmd.Start(), json.NewDecoder(out).Decode(&at)))
 	s.at = at.URL
 	return cmd

@@ -106,10 +106,10 @@ func TestRecordings(t *testing.T) {
 	t.Parallel()
 	for _, r := range recordings() {
 		t.Run(r.name, func(t *testing.T) {
+			t.Parallel()
 			if r.slow && !goldentest.Update() {
 				slowtest.Only(t)
 			}
-			t.Parallel()
 
 			text := recordImport(t, r.completed(t))
 			goldentest.Equal(t, filepath.Join("testdata", "recordings", r.name+".txt"), text, "")

@@ -132,7 +132,7 @@ func (c *Client) PublicParts() []string {
 	stepped := make(map[int]bool)
 	for _, s := range c.Slots {
 		if s.Kind == SlotStep {
-			steps = steps + 1
+			steps++
 			stepped[s.Column] = true
 		}
 	}

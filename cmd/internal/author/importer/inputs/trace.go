@@ -330,8 +330,8 @@ func broadcastIndex(at int, whole, small []int) int {
 	for i := 1; i <= len(small); i++ {
 		size := small[len(small)-i]
 		index += at % whole[len(whole)-i] % size * stride
-		at = at / whole[len(whole)-i]
-		stride = stride * size
+		at /= whole[len(whole)-i]
+		stride *= size
 	}
 	return index
 }

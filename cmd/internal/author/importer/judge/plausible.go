@@ -214,8 +214,8 @@ func (j *Judge) ranking(class int) float64 {
 
 		tiedOthers := float64(tied) - tiedOwn
 		wins += tiedOwn * (others + tiedOthers/2)
-		own = own + tiedOwn
-		others = others + tiedOthers
+		own += tiedOwn
+		others += tiedOthers
 		rows = rows[tied:]
 	}
 

@@ -146,8 +146,8 @@ func (e *examples) assess(values []num.Grid) (q quality) {
 		q.largest = max(q.largest, num.MaxAbs(values[i].Values))
 		values[i].DivideRows(b.atoms[factorAtom])
 		loss, _ := e.goal.gradient(values[i], b.scores)
-		q.loss = q.loss + loss
-		rows = rows + b.scores.Rows
+		q.loss += loss
+		rows += b.scores.Rows
 		for at, want := range b.scores.Values {
 			off += float64((values[i].Values[at] - want) * (values[i].Values[at] - want))
 		}

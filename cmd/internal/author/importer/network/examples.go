@@ -77,8 +77,8 @@ func newExamples(
 	work := 1
 	values := 1
 	for _, p := range n.parts() {
-		work = work + len(p.Weights)
-		values = values + p.Rows
+		work += len(p.Weights)
+		values += p.Rows
 	}
 
 	count := min(batchesMax, work, 2*m.rows.Rows, batchesWork/batchRows/work,

@@ -202,7 +202,7 @@ func (b activation) sample(v interval, counts []float64, prior float64) (s sampl
 		switch {
 		case !num.Finite(y): // outside the function's domain
 			s.y[i] = 0
-			weight = weight * 0x1p-20
+			weight *= 0x1p-20
 		case b.power == 0 && math.Abs(y) > seen:
 			// An exponential would otherwise be fitted where it is largest, beyond all examples.
 			weight *= max(seen/y*seen/y*seen/y*seen/y, 0x1p-20)

@@ -252,11 +252,11 @@ func (t *tail) platt(cut string, scores num.Grid) (Ending, bool) {
 		yes := p.Row(i)[1]
 		if w := no * no * yes * yes; w > 0 {
 			logit := math.Log(yes / no)
-			all = all + w
-			x = x + w*s
-			y = y + w*logit
-			xx = xx + w*s*s
-			xy = xy + w*s*logit
+			all += w
+			x += w * s
+			y += w * logit
+			xx += w * s * s
+			xy += w * s * logit
 		}
 	}
 

@@ -394,7 +394,7 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 		for i, e := range from {
 			if factor := g.Row(1 + i)[c] - offset; factor != 0 {
 				out[c] = &chain{from: e}
-				count = count + 1
+				count++
 				if factor != 1 || offset != 0 {
 					out[c].steps = call(recipe.ApplyAffine, factor, offset)
 				}
