@@ -155,7 +155,7 @@ func CheckOrder(packages []Package, order Order) []Finding {
 				dep, _ := relative(name)
 				findings = append(findings, Finding{
 					Rule: "order", Path: rel, Name: dep,
-					Text: "imports " + dep + ", which is not in an earlier stage",
+					Text: "imports " + dep + ", which is not in an earlier stage: move what both need to one",
 				})
 			}
 		}

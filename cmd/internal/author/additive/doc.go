@@ -14,4 +14,6 @@
 // Every value of a field is a float64. A category is its position in [Field.Categories], counted
 // from 1, and an unknown category is [Other]. A missing value is [Missing], which sorts below all
 // numbers. A set of values that a tree treats alike is thus always a closed [Interval].
+//
+// A client corrects the case of a category before it looks for its position.
 package additive

@@ -37,10 +37,14 @@
 //	func Detect(path string, head []byte) bool    // head has the file's first 4,096 bytes.
 //	func Read(raw []byte) (*additive.Model, error)
 //
+// Both get the raw bytes, so they must skip a byte order mark and accept CRLF. A file that no row
+// detects is read as ONNX.
+//
 // An [additive.Model] is a sum of terms, each of which is a small tree over some fields. It suits
-// tariffs, scorecards, rules and linear models. Read must keep to [additive.FieldsMax] and
-// [additive.LeavesMax], and the importer puts the file's name before its errors. Then add one row
-// to the table in formats.go:
+// tariffs, scorecards, rules and linear models. Set its Source, Target, Intercepts and Parameters
+// too; the report estimates from the last how many answers a copy of the model takes. Read must
+// keep to [additive.FieldsMax] and [additive.LeavesMax], and the importer puts the file's name
+// before its errors. Then add one row to the table in formats.go:
 //
 //	{detect: toy.Detect, terms: withoutOptions(toy.Read)},
 //

@@ -6,5 +6,5 @@
 // promised to users.
 //
 // report.go has the report, and text.go its lines. sealed.go, reasons.go and additive.go each have
-// one optional part, with its lines.
+// one optional part, with its lines. Notes and warnings are worded by the stage that finds them.
 package report
