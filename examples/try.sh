@@ -11,14 +11,14 @@ unset CERBERUS_NODE
 export CERBERUS_HOME=$work/home
 
 echo '$ cerberus dev'
-mkfifo ready
-cerberus dev --listen 127.0.0.1:0 >ready 2>log &
+touch log
+cerberus dev --listen 127.0.0.1:0 >/dev/null 2>log &
 trap 'kill $! 2>/dev/null || true; wait; rm -rf "$work"' EXIT
-exec <ready
-# The node takes seals from its first line on. Calls for the shipped Brains wait until it has them.
-address='listens on ([^,]+),'
-until [[ ${line-} =~ $address ]]; do
-  read -r line || { cat log >&2 && exit 1; }
+# The node takes seals from this notice on. Calls for the shipped Brains wait until it has them.
+address='serving seals at ([^ ]+) '
+until [[ $(<log) =~ $address ]]; do
+  kill -0 $! 2>/dev/null || { cat log >&2 && exit 1; }
+  sleep 0.1
 done
 export CERBERUS_NODE=${BASH_REMATCH[1]}
 

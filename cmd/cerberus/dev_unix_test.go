@@ -3,7 +3,6 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -24,7 +23,7 @@ import (
 type heldDev struct {
 	node, home string
 	key        string
-	out        *bufio.Reader
+	out        io.Reader
 	interrupt  context.CancelFunc
 	// wait returns the exit code and the messages.
 	wait func() (int, string)
@@ -59,7 +58,7 @@ func startHeldDev(t *testing.T, flags ...string) *heldDev {
 		t.Fatal(err)
 	}
 
-	d.out, d.interrupt = bufio.NewReader(stdout), cancel
+	d.out, d.interrupt = stdout, cancel
 	d.wait = sync.OnceValues(func() (int, string) {
 		_ = cmd.Wait() // The exit code tells how it ended.
 		return cmd.ProcessState.ExitCode(), messages.String()
@@ -79,16 +78,24 @@ func (d *heldDev) listSeals(t *testing.T) {
 
 func TestDevServesSealsBeforeItHasItsSetup(t *testing.T) {
 	d := startHeldDev(t)
-	if line, err := d.out.ReadString('\n'); !strings.HasPrefix(line, "node listens on "+d.node) {
-		t.Fatalf("the first line is %q, %v", line, err)
-	}
 	d.listSeals(t)
 
-	d.interrupt()
-	if rest, err := io.ReadAll(d.out); err != nil || bytes.Contains(rest, []byte("try:")) {
-		t.Errorf("an incomplete node prints %q, %v", rest, err)
+	var out bytes.Buffer
+	args := []string{"brains", "--home", d.home, "--node", d.node, "--wait", "100ms"}
+	code := run(t.Context(), args, cli.Streams{Out: &out, Err: &out})
+	if code != exitUnreachable || !strings.Contains(out.String(), "still starting") {
+		t.Errorf("a call that cannot wait exits with %d: %s", code, &out)
 	}
-	if code, messages := d.wait(); code != exitOK {
+
+	// Scripts take any line on standard output to mean that the node is complete.
+	d.interrupt()
+	if out, err := io.ReadAll(d.out); err != nil || len(out) > 0 {
+		t.Errorf("an incomplete node prints %q, %v", out, err)
+	}
+
+	code, messages := d.wait()
+	if code != exitOK || !strings.Contains(messages, "serving seals at "+d.node) ||
+		!strings.Contains(messages, "stopped before the node was complete") {
 		t.Errorf("exit code %d: %s", code, messages)
 	}
 }

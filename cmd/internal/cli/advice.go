@@ -45,6 +45,10 @@ func (env *Env) advise(c *cobra.Command, args []string, err error) error {
 		return fmt.Errorf("%w\nNo node runs there; %w", err, errNoNode)
 	}
 
+	if errors.Is(err, client.ErrUnreachable) && env.starting() && !env.nothingListens(ctx) {
+		return fmt.Errorf("%w\nThe node is still starting; try again soon, or raise --wait", err)
+	}
+
 	refused, ok := errors.AsType[*client.RPCError](err)
 	if !ok || len(args) == 0 || !gateway.IsUnknownBrain(err) && refused.Reason != "unknown_library" {
 		return err

@@ -128,7 +128,7 @@ func (env *Env) startingFile(address string) string {
 	return filepath.Join(env.Home, "cache", "starting-"+port)
 }
 
-// starting reports whether a node with this home directory is about to listen at one of the node's
+// starting reports whether a node with this home directory is still starting at one of the node's
 // addresses.
 func (env *Env) starting() bool {
 	const markLife = 10 * time.Minute // a killed node leaves its mark behind
@@ -141,8 +141,8 @@ func (env *Env) starting() bool {
 	return false
 }
 
-// MarkStarting tells clients with this home directory, until done is called, that a node is about
-// to listen at address. It ignores errors, since the mark only decides whether they wait.
+// MarkStarting tells clients with this home directory, until done is called, that a node is
+// starting at address. It ignores errors, since the mark only decides about waiting and advice.
 func (env *Env) MarkStarting(address string) (done func()) {
 	file := env.startingFile(address)
 	if env.Home == "" || os.MkdirAll(filepath.Dir(file), 0o700) != nil ||

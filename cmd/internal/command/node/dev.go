@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -131,8 +129,8 @@ func runDev(
 		return err
 	}
 
-	// Scripts take any JSON for the end of the start, and a model can take longer than a call waits.
-	report := devReport{dataDir: cfg.DataDir, early: !env.JSON && len(sources) == 0}
+	// A program that reads JSON from both streams would stumble over a sentence.
+	report := devReport{dataDir: cfg.DataDir, early: !env.JSON && cfg.LogFormat != "json"}
 	if report.setup, err = setups.Load(cfg.SetupDir); err != nil {
 		return err
 	}
@@ -146,11 +144,12 @@ func runDev(
 		return err
 	}
 	defer func() { err = errors.Join(err, closeNode(n)) }()
-	started()
 
 	if err := prepareDev(env, c, preparation, n, report); err != nil {
 		return err
 	}
+	started()
+
 	return waitNode(c.Context(), n)
 }
 
@@ -161,11 +160,12 @@ type devReport struct {
 	// setup is nil if the node proves nothing. generated reports that dev has made it.
 	setup     *opening.Setup
 	generated bool
-	// early says that the address and the Brains are printed before the preparation is complete.
+	// early allows notices about the node before it is complete.
 	early bool
 }
 
-// prepareDev takes the node through its preparation, and reports on it.
+// prepareDev takes the node through its preparation. It writes to standard output only at the end,
+// because scripts take any line there to mean that the node is complete.
 func prepareDev(
 	env *cli.Env, c *cobra.Command, p *devnode.Preparation, n *host.Node, r devReport,
 ) (err error) {
@@ -184,14 +184,13 @@ func prepareDev(
 		return err
 	}
 	if r.early {
-		if err := env.Printf("%s", servingText(env, r)); err != nil {
-			return err
-		}
+		env.Note("serving seals at " + r.url + " while the rest starts")
 	}
 
 	generated, err := p.Finish(ctx, n)
-	if r.early && ctx.Err() != nil {
-		return nil // The user has stopped a node that was announced, which is no failure.
+	if r.early && err != nil && ctx.Err() != nil {
+		env.Note("stopped before the node was complete; the next `cerberus dev` completes a --data-dir")
+		return nil // The node may already have done its job, so this is no failure.
 	}
 	if err != nil {
 		return err
@@ -243,16 +242,7 @@ func announce(env *cli.Env, c *cobra.Command, r devReport) error {
 	if env.JSON {
 		return announceJSON(env, c, r)
 	}
-	if !r.early {
-		return env.Printf("%s%s", servingText(env, r), completeText(env, c, r))
-	}
-
-	// A script may have closed its pipe after the first line, which must not stop the node.
-	broken := make(chan os.Signal, 1)
-	signal.Notify(broken, syscall.SIGPIPE)
-	defer signal.Stop(broken)
-	_ = env.Printf("%s", completeText(env, c, r))
-	return nil
+	return env.Printf("%s%s", brainsText(env, r), nextStepText(env, c, r))
 }
 
 func announceJSON(env *cli.Env, c *cobra.Command, r devReport) error {
@@ -271,8 +261,8 @@ func announceJSON(env *cli.Env, c *cobra.Command, r devReport) error {
 	return env.Printf("%s\n", line)
 }
 
-// servingText returns the lines that hold as soon as the node serves.
-func servingText(env *cli.Env, r devReport) string {
+// brainsText returns the lines about the node and its Brains.
+func brainsText(env *cli.Env, r devReport) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "node listens on %s, data in %s\n", r.url, r.dataDir)
 
@@ -291,8 +281,8 @@ func servingText(env *cli.Env, r devReport) string {
 	return b.String()
 }
 
-// completeText returns the lines that follow when the preparation is complete.
-func completeText(env *cli.Env, c *cobra.Command, r devReport) string {
+// nextStepText returns the lines about the setup and a command to try.
+func nextStepText(env *cli.Env, c *cobra.Command, r devReport) string {
 	proves, foreign := "", false
 	if r.setup != nil {
 		v := r.setup.Verifier()
