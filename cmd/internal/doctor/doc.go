@@ -12,8 +12,8 @@
 //	state.go     blobs, stalled work, bans, limits and full tables
 //	question.go  sample questions
 //
-// Only the sample questions change anything in the cluster. The package prints nothing, and opens
-// its connections through [Config]. It may use client, cluster and billing, but not cli.
+// Only the sample questions change anything in the cluster. The package prints nothing. It may
+// use client, cluster and billing, but not cli.
 //
 // # Adding a check
 //

@@ -60,8 +60,9 @@ type verifyFlags struct {
 	verifiers           []cli.Verifier
 }
 
-// NewVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings,
-// and passes any other file to the first of the verifiers that accepts it.
+// NewVerify returns "cerberus verify". It checks certificates and directories of screenings itself.
+// Another file goes to the first verifier that accepts it, or else must be a chat or an
+// attestation.
 func NewVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 	f := &verifyFlags{Env: env, certificate: certificateFlags{Env: env}, verifiers: verifiers}
 	c := &cobra.Command{

@@ -23,7 +23,7 @@ type JoinOptions struct {
 	// Without a Brain, the pool is taken as it is.
 	Brain    abi.BrainID
 	BrainRef string
-	// Bond is the least amount to bond, in its canonical spelling. Without it, the pool must exist.
+	// Bond is the least amount to bond, in its canonical spelling. It may be empty.
 	Bond string
 }
 

@@ -45,7 +45,7 @@ func NextStep(r *ceremony.Report, dir string, now time.Time) string {
 	}
 }
 
-// Progress returns the state and the next step of the ceremony in dir, as two lines.
+// Progress returns the state of the ceremony in dir, and on a second line any next step.
 func Progress(dir string, now time.Time) (string, error) {
 	r, err := ceremony.Describe(dir)
 	if err != nil {

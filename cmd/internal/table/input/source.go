@@ -32,7 +32,7 @@ type Source struct {
 	// Columns are those of a result of [LoadParquet], whose rows omit nulls.
 	Columns []string
 
-	// size is that of the content, or 0 for a directory.
+	// size is that of the content, or 0 for a directory and for the text of an argument.
 	size int64
 	// compression is the format of a compressed file. [Source.Decompress] gives size and Bytes the
 	// values of its content.
