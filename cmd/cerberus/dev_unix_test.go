@@ -94,8 +94,7 @@ func TestDevServesSealsBeforeItHasItsSetup(t *testing.T) {
 	}
 
 	code, messages := d.wait()
-	if code != exitOK || !strings.Contains(messages, "serving seals at "+d.node) ||
-		!strings.Contains(messages, "stopped before the node was complete") {
+	if code != exitFailure || !strings.Contains(messages, "serving seals at "+d.node) {
 		t.Errorf("exit code %d: %s", code, messages)
 	}
 }

@@ -197,6 +197,7 @@ func (env *Env) Connect(ctx context.Context, conn *Conn) (*cerberusv1.GetStatusR
 			_, _ = env.Contact(ctx, strings.TrimSpace(a)) // an unreachable node keeps its old pin
 		}
 	}
+	defer env.showStarting(conn)()
 	return conn.Connect(ctx, env.AcceptNew)
 }
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/startup"
 )
 
@@ -48,7 +49,19 @@ func (env *Env) waitReady(ctx context.Context, conn *Conn) error {
 		}
 	}
 
+	defer env.showStarting(conn)()
 	return conn.WaitReady(wait)
+}
+
+// showStarting tells a person at a terminal, until done is called, that the node is starting. Such
+// a node may hold a call, during which the client reports nothing.
+func (env *Env) showStarting(conn *Conn) (done func()) {
+	if !env.starting() {
+		return func() {}
+	}
+
+	conn.Progress.Show(client.Event{Phase: phases.WaitForNode, Detail: "it is still starting"})
+	return conn.Progress.Done
 }
 
 // withStartupPass lets the commands that work with seals begin while `cerberus dev` still prepares

@@ -43,6 +43,7 @@ func (env *Env) Contact(ctx context.Context, address string) (_ NodeContact, err
 			client.ErrUnreachable, address, StatusTimeout)
 	}
 	if err == nil && startup.MayBeIncomplete(s) { // The node is not frozen, so it may take longer.
+		defer env.showStarting(conn)()
 		s, err = conn.Connect(startup.WithoutPass(ctx), env.AcceptNew)
 	}
 

@@ -160,7 +160,7 @@ type devReport struct {
 	// setup is nil if the node proves nothing. generated reports that dev has made it.
 	setup     *opening.Setup
 	generated bool
-	// early allows notices about the node before it is complete.
+	// early allows a notice about the node before it is complete.
 	early bool
 }
 
@@ -188,10 +188,6 @@ func prepareDev(
 	}
 
 	generated, err := p.Finish(ctx, n)
-	if r.early && err != nil && ctx.Err() != nil {
-		env.Note("stopped before the node was complete; the next `cerberus dev` completes a --data-dir")
-		return nil // The node may already have done its job, so this is no failure.
-	}
 	if err != nil {
 		return err
 	}
