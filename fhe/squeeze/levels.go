@@ -2,8 +2,8 @@ package squeeze
 
 import (
 	"fmt"
-	"math/bits"
 	"slices"
+	"sort"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -178,19 +178,31 @@ func (lev *levels) checkOutputs(prog *fhe.Program, low *lowered, bounds []int) e
 	for i, o := range prog.Outputs {
 		v := low.graph.values[low.vectors[o.Node][0]]
 		scale := lev.scaleAt(v, low.graph.floor)
-		need := scale.MulInt(4 << forgiven).MulInt(uint64(bounds[i]))
-		if need.Cmp(room) <= 0 {
+		exceeds := func(bound int) bool {
+			return scale.MulInt(4<<forgiven).MulInt(uint64(bound)).Cmp(room) > 0
+		}
+		if !exceeds(bounds[i]) {
 			continue
 		}
-		have := bits.Len64(lev.params.Q(0) - 1)
-		fix := "scale the result down by a constant, or declare a smaller bound"
-		if v.packing == abi.PackCoeffs {
-			fix = "declare smaller scale_bits for the input, use constants with fewer fractional " +
-				"bits, or declare a smaller bound"
-		}
-		return fmt.Errorf("%w: output %q is up to %d at scale 2^%d and needs 2 more bits for sign and "+
-			"noise, which does not fit the %d bits of q_0; %s", fhe.ErrRange, o.Name,
-			bounds[i], scale.Log2Floor(), have, fix)
+
+		largest := sort.Search(bounds[i], func(below int) bool { return exceeds(below + 1) })
+		return outputBoundError(o.Name, bounds[i], largest, lev.params, v.packing)
 	}
 	return nil
+}
+
+// outputBoundError explains an output whose bound exceeds the largest that fits, which may be 0.
+func outputBoundError(name string, bound, largest int, p *fhe.Params, packing abi.Packing) error {
+	fix := "scale the result down by a constant in infer, and up again in decode"
+	if packing == abi.PackCoeffs {
+		fix = "declare smaller scale_bits for the input, or use constants with fewer fractional bits"
+	}
+
+	if largest == 0 {
+		return fmt.Errorf("%w: output %q has the bound %d, but no bound fits %s; %s", fhe.ErrRange, name,
+			bound, p.Name(), fix)
+	}
+	return fmt.Errorf("%w: output %q has the bound %d, but the largest that fits %s is %d; lower its "+
+		"bound to that, and if its values are larger, %s", fhe.ErrRange, name, bound, p.Name(), largest,
+		fix)
 }

@@ -235,7 +235,7 @@ func optionRefusals() []refusal {
 		{
 			"bound of a slot output", func(r recorder) { r.output("y", r.slots("x", 2)) },
 			squeeze.Options{Outputs: declared(2, 17)},
-			fhe.ErrRange, "46 bits of q_0",
+			fhe.ErrRange, "is 16; lower its bound",
 		},
 		{
 			"largest bound of a slot output", func(r recorder) { r.output("y", r.slots("x", 2)) },
