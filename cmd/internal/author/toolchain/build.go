@@ -71,6 +71,10 @@ type BuildOptions struct {
 
 	// chosen has the previews of the Plans of a Brain with rules, for which Built has no Programs.
 	chosen []*sealing.Plan
+	// search is nil unless the build chooses the parameter set.
+	search *paramsSearch
+	// probe makes [Compile] return a probe instead of the Brain's module.
+	probe bool
 }
 
 // Built is the result of [Build].
@@ -126,6 +130,15 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	if o.Progress == nil {
 		o.Progress = func(string) {}
 	}
+
+	if lacksParams(path) {
+		return buildSmallest(ctx, o, path)
+	}
+	return build(ctx, o, path)
+}
+
+// build builds a Brain with the parameter set of its manifest, or with the one that is being tried.
+func build(ctx context.Context, o BuildOptions, path string) (*Built, error) {
 	read, err := readSource(ctx, &o, path)
 	if err != nil {
 		return nil, err
@@ -244,8 +257,15 @@ func codeOf(ctx context.Context, o BuildOptions, m *abi.Manifest) (c code, err e
 	case follows:
 		return packRecipe(o, m)
 	}
+	if o.search != nil && o.search.module != nil {
+		return code{module: o.search.module}, nil
+	}
+
 	o.Progress("compiling the module")
 	c.module, err = Compile(ctx, o)
+	if o.search != nil {
+		o.search.module = c.module
+	}
 	return c, err
 }
 
@@ -307,6 +327,9 @@ func readSource(ctx context.Context, o *BuildOptions, path string) (*brainsrc.Br
 	} else if named {
 		return readRules(ctx, o, manifest)
 	}
+	if o != nil && o.search != nil {
+		manifest = withParams(manifest, o.search.params)
+	}
 	return brainsrc.Read(manifest, func(file string) ([]byte, error) {
 		return readBounded(filepath.Join(filepath.Dir(path), file), abi.ModelBytesMax)
 	})
@@ -319,6 +342,14 @@ func withLog(err error) error {
 		return fmt.Errorf("%w; it logged:\n%s", err, strings.TrimSpace(run.Log))
 	}
 	return err
+}
+
+// cause returns the words of a failed run without the module's digest.
+func cause(err error) string {
+	if run, ok := errors.AsType[*runtime.RunError](err); ok {
+		return run.Err.Error()
+	}
+	return err.Error()
 }
 
 // checkPrecision checks a Plan against the manifest's tolerance, as registration does.

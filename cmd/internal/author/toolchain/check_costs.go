@@ -34,6 +34,7 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 		c.programs[p.Args] = &plainProgram{
 			Compiled: fhe.Compiled{FactorMax: v.Compiled.FactorMax, Relaxed: v.Compiled.Relaxed},
 			module:   module, twin: twin, bounds: c.statedErrors(v.Noise), recipe: knownRecipe(c.file),
+			honest: c.honestErrors(v.Noise),
 		}
 	}
 	client := c.sample(ctx, v.Args, p)

@@ -44,8 +44,8 @@ type plainProgram struct {
 
 	module *runtime.Module
 	twin   *fhe.Twin
-	// bounds has the stated error of each output.
-	bounds map[string]float64
+	// bounds has the stated error of each output, and honest its error on honest nodes.
+	bounds, honest map[string]float64
 	// recipe is nil unless the Brain is an imported model.
 	recipe *recipe.Recipe
 }
@@ -113,12 +113,16 @@ func (c *checker) answer(
 	return nil
 }
 
+// answerDocument answers a row of a table, and checks that encryption cannot make its decode fail.
 func (c *checker) answerDocument(ctx context.Context, document []byte, s *Sample) error {
 	request, args, err := c.parse(document)
 	if err != nil {
 		return err
 	}
-	return c.answer(ctx, args, request, s)
+	if err := c.answer(ctx, args, request, s); err != nil {
+		return err
+	}
+	return c.checkDecode(ctx, args, request, s)
 }
 
 // parse checks a request as a client does.

@@ -50,7 +50,7 @@ type CheckedTable struct {
 	tolerance func(expected float64) float64
 }
 
-// A FailedRow has a wrong answer or none.
+// A FailedRow has a wrong answer or none, or could have none under encryption.
 type FailedRow struct {
 	Line    int    `json:"line"`
 	Problem string `json:"problem"`

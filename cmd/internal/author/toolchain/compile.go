@@ -31,11 +31,11 @@ func Compile(ctx context.Context, o BuildOptions) ([]byte, error) {
 	)
 	switch languageOf(dir) {
 	case Rust:
-		module, err = compileRust(ctx, dir)
+		module, err = compileRust(ctx, dir, temporary, o.probe)
 	case C:
-		module, err = compileC(ctx, dir, temporary)
+		module, err = compileC(ctx, dir, temporary, o.probe)
 	default:
-		module, err = compileGo(ctx, o.Go, dir, temporary)
+		module, err = compileGo(ctx, o.Go, dir, temporary, o.probe)
 		advice = "import fewer packages; net/http and fmt are large"
 	}
 	if err != nil {
@@ -97,7 +97,7 @@ func buildFlags() []string {
 }
 
 // compileGo compiles a Go package and returns the module's file name.
-func compileGo(ctx context.Context, command, dir, temporary string) (string, error) {
+func compileGo(ctx context.Context, command, dir, temporary string, probe bool) (string, error) {
 	t := toolchain{command: command, dir: dir}
 	if t.command == "" {
 		t.command = "go"
@@ -105,8 +105,18 @@ func compileGo(ctx context.Context, command, dir, temporary string) (string, err
 	if err := t.useSDK(ctx, temporary); err != nil {
 		return "", err
 	}
+
+	args := buildFlags()
+	if probe {
+		flags, err := t.probeFlags(ctx, temporary)
+		if err != nil {
+			return "", err
+		}
+		args = append(args, flags...)
+	}
+
 	out := filepath.Join(temporary, "brain.wasm")
-	_, err := t.run(ctx, append(buildFlags(), "-o", out, ".")...)
+	_, err := t.run(ctx, append(args, "-o", out, ".")...)
 	return out, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -20,7 +21,7 @@ func clangFlags() []string {
 
 // compileC compiles the C files of a directory, except tests, and returns the module's file name.
 // It uses the SDK in the subdirectory sdk, or else the embedded one.
-func compileC(ctx context.Context, dir, temporary string) (string, error) {
+func compileC(ctx context.Context, dir, temporary string, probe bool) (string, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrSource, err)
@@ -32,8 +33,16 @@ func compileC(ctx context.Context, dir, temporary string) (string, error) {
 			return "", fmt.Errorf("write the SDK: %w", err)
 		}
 	}
+
+	library := []string{filepath.Join(sdk, "brain.c")}
+	if probe {
+		if library, err = cProbeFiles(temporary); err != nil {
+			return "", err
+		}
+	}
+
 	out := filepath.Join(temporary, "brain.wasm")
-	args := append(clangFlags(), "-I"+sdk, "-o", out, filepath.Join(sdk, "brain.c"))
+	args := slices.Concat(clangFlags(), []string{"-I" + sdk, "-o", out}, library)
 	for _, f := range files {
 		if strings.HasSuffix(f.Name(), ".c") && !strings.HasSuffix(f.Name(), "_test.c") {
 			args = append(args, "./"+f.Name()) // a name can begin like a flag

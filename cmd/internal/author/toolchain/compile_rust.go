@@ -27,7 +27,7 @@ type cargoMessage struct {
 
 // compileRust runs cargo with the profile in Cargo.toml, and returns the module's path in cargo's
 // target directory.
-func compileRust(ctx context.Context, dir string) (string, error) {
+func compileRust(ctx context.Context, dir, temporary string, probe bool) (string, error) {
 	home := os.Getenv("CARGO_HOME")
 	if user, err := os.UserHomeDir(); home == "" && err == nil {
 		home = filepath.Join(user, ".cargo")
@@ -41,8 +41,20 @@ func compileRust(ctx context.Context, dir string) (string, error) {
 		env: append(environment("CARGO_PROFILE_", "CARGO_ENCODED_RUSTFLAGS="),
 			"CARGO_ENCODED_RUSTFLAGS="+strings.Join(flags, "\x1f")),
 	}
-	out, err := c.run(ctx, "build", "--lib", "--release", "--offline", "--target", rustTarget,
-		"--message-format=json-render-diagnostics")
+
+	args := []string{
+		"build", "--lib", "--release", "--offline", "--target", rustTarget,
+		"--message-format=json-render-diagnostics",
+	}
+	if probe {
+		more, err := rustProbeFlags(temporary)
+		if err != nil {
+			return "", err
+		}
+		args = append(args, more...)
+	}
+
+	out, err := c.run(ctx, args...)
 	if err != nil && strings.Contains(err.Error(), "--offline") {
 		return "", fmt.Errorf("%w\nthe build runs offline: run `cargo fetch` in %s first", err, dir)
 	}

@@ -12,6 +12,10 @@
 // Builds are reproducible: the result depends on the sources, the compiler's version and the SDK,
 // and contains no paths, version control data or build IDs. [Inspect] reports a module's metadata.
 //
+// If the manifest names no parameter set, [Build] takes the smallest one that passes (params.go).
+// It also warns of rounded constants and fitted series that exceed the tolerance (accuracy.go),
+// which it learns from a second compilation (probe.go).
+//
 // [Check] validates a module with package registry, as a node does at registration, so it rejects
 // the modules that a node rejects. A node reports one reason; Check looks for further problems, and
 // sums the resources that the Plans need.

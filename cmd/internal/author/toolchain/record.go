@@ -47,6 +47,10 @@ func record(
 		return nil, nil, nil, err
 	}
 	if b.Manifest.Model != nil && b.Model == nil {
+		if o.search != nil {
+			return nil, nil, nil, fmt.Errorf("%w: params cannot be chosen without the model; name a set, or "+
+				"put the model beside the manifest", abi.ErrManifest)
+		}
 		return file, found[0].program, nil, nil
 	}
 	if o.Faces != nil {
@@ -65,15 +69,19 @@ func record(
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	programs, plans, err := compileAll(found, model, b, kinds)
+	programs, plans, err := compileAll(found, model, b, kinds, o.search != nil)
 	if errors.Is(err, fhe.ErrRange) && fitScales(found, model, b) {
 		if file, found, err = infer(ctx, sandbox, code, texts, b.Manifest); err == nil {
-			programs, plans, err = compileAll(found, model, b, kinds)
+			programs, plans, err = compileAll(found, model, b, kinds, o.search != nil)
 		}
 		if errors.Is(err, fhe.ErrNoise) {
 			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
 				"weights as f32 and omit frac; if the file has floats already, correct the tensors' type", err)
 		}
+	}
+	if err == nil && needsProbe(o, code, found) {
+		checkAccuracy(ctx, o, sandbox, found, b)
+		err = ctx.Err()
 	}
 	if err == nil && code.known == nil && pack.Take(file) == nil {
 		file, err = analyse(o, file, found, plans, b)
@@ -134,15 +142,15 @@ func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []record
 }
 
 // compileAll compiles each Program to each kind of Plan, and returns those of a sealed Brain.
-// A BuiltProgram describes the first Plan.
+// A BuiltProgram describes the first Plan. choosing is set while the build tries parameter sets.
 func compileAll(
-	found []recorded, model fhe.Model, b *brainsrc.Brain, kinds []sealing.Kind,
+	found []recorded, model fhe.Model, b *brainsrc.Brain, kinds []sealing.Kind, choosing bool,
 ) (programs []BuiltProgram, plans []*sealing.Plan, err error) {
 	for _, r := range found {
 		for i, kind := range kinds {
 			compiled, f, err := compileOne(r, model, b.Manifest, kind)
 			if err == nil && kind == sealing.Row && !compiled.Plan.Params.Forests() {
-				err = checkTolerance(r, compiled, b)
+				err = checkTolerance(r, compiled, b, choosing)
 			}
 			if err != nil {
 				return nil, nil, err
@@ -187,11 +195,16 @@ func compileOne(
 }
 
 // checkTolerance checks a Plan for one row against the manifest's tolerance. A missing tolerance
-// only adds a note: a node rejects such a module, but it can still be measured.
-func checkTolerance(r recorded, compiled *fhe.Compiled, b *brainsrc.Brain) error {
+// only adds a note: a node rejects such a module, but it can still be measured. A set that the
+// build is choosing must pass in any case, also with the guarantee of a proof.
+func checkTolerance(r recorded, compiled *fhe.Compiled, b *brainsrc.Brain, choosing bool) error {
 	m := b.Manifest
 	err := checkPrecision(compiled, m, r.args)
-	if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 {
+	if err == nil && choosing {
+		err = checkGuarantee(compiled, m, r.args)
+	}
+
+	if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 && !choosing {
 		b.Notes = append(b.Notes, "tolerance_bits is 0, which promises no precision: this Brain can be "+
 			`measured, and a node refuses it unless the manifest has "check": "rerun": `+err.Error())
 	} else if err != nil {

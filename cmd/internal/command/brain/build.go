@@ -22,6 +22,9 @@ needs depend on the contents of the directory:
   C       Files named *.c. Needs clang with lld.
   Recipe  A recipe.txt, as "cerberus brain import" creates. Needs no compiler.
 
+If the manifest has no "params", build chooses the smallest parameter set that
+passes. It warns if rounded constants or fitted series exceed the tolerance.
+
 For a sealed Brain with code, build warns of every value that can overflow. If
 none can, it adds blocks, which make tables much faster. If the manifest names
 a file of rules, build makes the model from it and generates rules_gen.*.

@@ -24,7 +24,8 @@ the log and the vectors; otherwise it generates a request from the manifest.
 
 --data runs every row of a table without encryption, and compares the answers
 with the expected column. An empty cell there means that the row must be
-refused. A row fails if it is wrong, traps or overflows.
+refused. A row fails if it is wrong, traps or overflows, or if the error of
+encryption could make its decode fail.
 
 The exit status is 0 if the module would be accepted, 2 if it would not, and 1
 if a row of --data fails.`

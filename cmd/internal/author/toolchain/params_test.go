@@ -1,0 +1,80 @@
+package toolchain_test
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
+)
+
+// buildError returns the error of a build that must fail, and must write nothing.
+func buildError(t *testing.T, dir string) error {
+	t.Helper()
+	slowtest.Heavy(t)
+	out := t.TempDir()
+	_, err := toolchain.Build(t.Context(), toolchain.BuildOptions{Dir: dir, Out: out})
+	if written := must(os.ReadDir(out)); err == nil || len(written) > 0 {
+		t.Fatalf("the build returned %v, and wrote %v", err, written)
+	}
+	return err
+}
+
+// squarings returns a Brain without params that squares its input some times.
+func squarings(t *testing.T, times string) string {
+	t.Helper()
+	dir := inC(t, 1, 1, 1, `brain_vector squared(brain_vector x, int n) {
+		return n == 0 ? x : squared(brain_mul(x, x), n - 1);
+	}`, "squared(x, "+times+")")
+	rewrite(t, dir, toolchain.ManifestFile, `"params": "ckks-13", `, "")
+	return dir
+}
+
+func TestBuildChoosesSmallestParams(t *testing.T) {
+	// ckks-13 has three levels.
+	for times, params := range map[string]string{"3": "ckks-13", "4": "ckks-14"} {
+		dir := squarings(t, times)
+		chosen := build(t, dir)
+		wantText(t, chosen.Notes, "chose "+params)
+
+		rewrite(t, dir, toolchain.ManifestFile, `"task"`, `"params": "`+params+`", "task"`)
+		if named := build(t, dir); named.Module != chosen.Module || named.Model != chosen.Model {
+			t.Errorf("naming %s changes the digest from %s to %s", params, chosen.Module, named.Module)
+		}
+	}
+}
+
+func TestNoParamsPass(t *testing.T) {
+	wantText(t, buildError(t, squarings(t, "24")), "ckks-16 comes closest", "needs 24 levels")
+
+	dir := squarings(t, "4")
+	rewrite(t, dir, toolchain.ManifestFile, `"tolerance_bits": 8`, `"tolerance_bits": 40`)
+	err := buildError(t, dir)
+	wantText(t, err, "ckks-14 comes closest")
+	if !errors.Is(err, fhe.ErrNoise) {
+		t.Errorf("the cause is not the precision: %v", err)
+	}
+
+	rewrite(t, dir, "main.c", `brain_input("x")`, `brain_input("z")`)
+	if err := buildError(t, dir); strings.Contains(err.Error(), "parameter set") {
+		t.Errorf("a wrong name is blamed on the parameters: %v", err)
+	}
+}
+
+// The guide turns the template into a Brain with slots.
+func TestLargestBoundIsNamed(t *testing.T) {
+	needCompiler(t, toolchain.C)
+	dir := create(t, toolchain.C)
+	rewrite(t, dir, toolchain.ManifestFile, `"coeffs"`, `"slots"`)
+	rewrite(t, dir, toolchain.ManifestFile, `, "scale_bits": 20`, "")
+	wantText(t, buildError(t, dir), `output "score" has the bound 64, but the largest that fits ckks-13 is 16;`)
+
+	rewrite(t, dir, toolchain.ManifestFile, `"bound": 64`, `"bound": 17`)
+	wantText(t, buildError(t, dir), "is 16;")
+
+	rewrite(t, dir, toolchain.ManifestFile, `"bound": 17`, `"bound": 16`)
+	checkTemplate(t, build(t, dir), dir)
+}
