@@ -73,7 +73,7 @@ func buildSmallest(ctx context.Context, o BuildOptions, path string) (*Built, er
 	}
 
 	best := mostPromising(failures)
-	return nil, fmt.Errorf("%s has no params, and no parameter set passes; %s comes closest: %w",
+	return nil, fmt.Errorf("%s has no params, and no parameter set passes; with %s: %w",
 		filepath.Base(path), best.params, best.err)
 }
 

@@ -48,12 +48,12 @@ func TestBuildChoosesSmallestParams(t *testing.T) {
 }
 
 func TestNoParamsPass(t *testing.T) {
-	wantText(t, buildError(t, squarings(t, "24")), "ckks-16 comes closest", "needs 24 levels")
+	wantText(t, buildError(t, squarings(t, "24")), "with ckks-16: ", "needs 24 levels")
 
 	dir := squarings(t, "4")
 	rewrite(t, dir, toolchain.ManifestFile, `"tolerance_bits": 8`, `"tolerance_bits": 40`)
 	err := buildError(t, dir)
-	wantText(t, err, "ckks-14 comes closest")
+	wantText(t, err, "with ckks-14: ")
 	if !errors.Is(err, fhe.ErrNoise) {
 		t.Errorf("the cause is not the precision: %v", err)
 	}
@@ -62,6 +62,16 @@ func TestNoParamsPass(t *testing.T) {
 	if err := buildError(t, dir); strings.Contains(err.Error(), "parameter set") {
 		t.Errorf("a wrong name is blamed on the parameters: %v", err)
 	}
+}
+
+// A small, sparse constant can vanish in its encoding. Only the guarantee of a proof counts that.
+func TestChosenParamsKeepTheGuarantee(t *testing.T) {
+	dir := inC(t, 4096, 1000000, 16, "", "brain_dot(x, brain_constant((int64_t[4096]){1}, 4096, 30))")
+	rewrite(t, dir, toolchain.ManifestFile, `"tolerance_bits": 8`, `"tolerance_bits": 6`)
+	build(t, dir)
+
+	rewrite(t, dir, toolchain.ManifestFile, `"params": "ckks-13", `, "")
+	wantText(t, buildError(t, dir), "with ckks-13: ", "has 0 bits of its bound 16 proven")
 }
 
 // The guide turns the template into a Brain with slots.

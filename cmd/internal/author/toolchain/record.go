@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -200,8 +201,9 @@ func compileOne(
 func checkTolerance(r recorded, compiled *fhe.Compiled, b *brainsrc.Brain, choosing bool) error {
 	m := b.Manifest
 	err := checkPrecision(compiled, m, r.args)
-	if err == nil && choosing {
-		err = checkGuarantee(compiled, m, r.args)
+	if choosing {
+		// The guarantee is the weaker promise, so its error names a tolerance that passes both.
+		err = cmp.Or(checkGuarantee(compiled, m, r.args), err)
 	}
 
 	if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 && !choosing {
