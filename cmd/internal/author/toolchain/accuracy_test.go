@@ -74,7 +74,8 @@ func TestBuildWarnsOfConstantsAndSeries(t *testing.T) {
 			}
 
 			// Both series are worst at 0, where they omit terms that add up to 20/15π and 100/15π.
-			wantText(t, b.Warnings[0], `"mean"`, "tolerance of 0.0625", "2 fractional bits rounds 0.2 to 0.25")
+			wantText(t, b.Warnings[0], `"mean"`, "tolerance of 0.0625", "2 fractional bits rounds 0.2 to 0.25",
+				"at least 10 bits")
 			wantText(t, b.Warnings[1], `"root" can be off by 0.424`, "degree 7 from 0 to 100")
 			wantText(t, b.Warnings[2], `"max" can be off by 2.12`, "degree 15 from -100 to 100")
 
@@ -88,9 +89,10 @@ func TestBuildWarnsOfConstantsAndSeries(t *testing.T) {
 
 // The largest error of a weighted sum is the inputs' bound times the sum of the weights' errors.
 func TestWarningsOfRandomConstants(t *testing.T) {
+	slowtest.Only(t)
 	random := rand.New(rand.NewPCG(5, 8))
 	warned, silent := 0, 0
-	for range slowtest.Or(3, 30) {
+	for range 30 {
 		weights, frac, in := make([]float64, 2+random.IntN(40)), 1+random.IntN(12), 1+random.IntN(3)
 		var calls []string
 		for i := range weights {

@@ -66,6 +66,7 @@ func TestNoParamsPass(t *testing.T) {
 
 // A small, sparse constant can vanish in its encoding. Only the guarantee of a proof counts that.
 func TestChosenParamsKeepTheGuarantee(t *testing.T) {
+	slowtest.Only(t)
 	dir := inC(t, 4096, 1000000, 16, "", "brain_dot(x, brain_constant((int64_t[4096]){1}, 4096, 30))")
 	rewrite(t, dir, toolchain.ManifestFile, `"tolerance_bits": 8`, `"tolerance_bits": 6`)
 	build(t, dir)
