@@ -55,6 +55,8 @@ type BuildOptions struct {
 	Out string
 	// Go is the go command; empty means the one on the path.
 	Go string
+	// CargoTarget, if not empty, is the absolute path of the directory for cargo's own output.
+	CargoTarget string
 	// Compiler is the command of a process that compiles the module, as in the sandbox's
 	// configuration; nil means in this process.
 	Compiler []string

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
@@ -41,6 +42,12 @@ type CheckOptions struct {
 	// Compiler and Progress are as in [BuildOptions].
 	Compiler []string
 	Progress func(string)
+	// LabelOptional runs a table that has no column of expected answers, instead of refusing it.
+	LabelOptional bool
+	// OnRow, if set, receives each row of Data with its answer, which is nil if it has none.
+	OnRow func(line int, request []byte, answer *hostcall.Answer)
+	// OnPlan, if set, receives a summary for each combination of public arguments.
+	OnPlan func(Summary)
 	// Advise, if set, estimates the cost of checking a Plan's result.
 	Advise func(*fhe.Plan) (Attestation, error)
 }

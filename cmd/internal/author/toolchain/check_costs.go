@@ -36,6 +36,9 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 			module:   module, twin: twin, bounds: c.statedErrors(v.Noise), recipe: knownRecipe(c.file),
 			honest: c.honestErrors(v.Noise),
 		}
+		if c.options.OnPlan != nil {
+			c.options.OnPlan(c.summary(v))
+		}
 	}
 	client := c.sample(ctx, v.Args, p)
 	if ctx.Err() != nil {

@@ -63,7 +63,7 @@ func (c *checker) runTable(ctx context.Context) error {
 	if t.manifest.IsLanguage() {
 		return errors.New("a language Brain has no rows; try one text with --request")
 	}
-	list, column, err := t.read(c.options)
+	list, column, err := t.read(c.options, c.report.sampledNumbers())
 	if err != nil {
 		return err
 	}
@@ -73,6 +73,9 @@ func (c *checker) runTable(ctx context.Context) error {
 		s, err := new(Sample), row.Err
 		if err == nil {
 			err = c.answerDocument(ctx, row.Request, s)
+		}
+		if c.options.OnRow != nil {
+			c.options.OnRow(row.Line, row.Request, s.Answer)
 		}
 		if s.LabelOpen {
 			t.Open++
@@ -121,8 +124,10 @@ func newerSource(dir, module string) string {
 }
 
 // read returns the rows, and the index of the column with the expected answers or -1. By default
-// that is named "label", or like a number of the answer.
-func (t *CheckedTable) read(o CheckOptions) (_ *rows.List, column int, _ error) {
+// that is named "label", or like a number of the answer in the manifest or in sampled.
+func (t *CheckedTable) read(
+	o CheckOptions, sampled []string,
+) (_ *rows.List, column int, _ error) {
 	raw, err := readBounded(o.Data, ingest.TableBytesMax)
 	if err != nil {
 		return nil, 0, err
@@ -132,7 +137,7 @@ func (t *CheckedTable) read(o CheckOptions) (_ *rows.List, column int, _ error) 
 	if err != nil {
 		return nil, 0, err
 	}
-	for _, name := range append([]string{"label"}, t.manifest.Answer.Numbers...) {
+	for _, name := range slices.Concat([]string{"label"}, t.manifest.Answer.Numbers, sampled) {
 		if slices.ContainsFunc(header.Columns, func(c rows.Column) bool {
 			return c.Field == "" && ingest.SameColumn(c.Name, name)
 		}) {
@@ -146,7 +151,7 @@ func (t *CheckedTable) read(o CheckOptions) (_ *rows.List, column int, _ error) 
 	column = slices.IndexFunc(list.Columns, func(name string) bool {
 		return list.Labelled && ingest.SameColumn(name, options.Label)
 	})
-	if column < 0 && o.Label != "none" {
+	if column < 0 && o.Label != "none" && !o.LabelOptional {
 		return nil, 0, fmt.Errorf("--label must name the column of expected answers, or be none; the "+
 			"columns are %s", ingest.List(list.Columns))
 	}

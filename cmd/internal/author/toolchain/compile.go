@@ -31,7 +31,7 @@ func Compile(ctx context.Context, o BuildOptions) ([]byte, error) {
 	)
 	switch languageOf(dir) {
 	case Rust:
-		module, err = compileRust(ctx, dir, temporary, o.probe)
+		module, err = compileRust(ctx, dir, temporary, o.CargoTarget, o.probe)
 	case C:
 		module, err = compileC(ctx, dir, temporary, o.probe)
 	default:

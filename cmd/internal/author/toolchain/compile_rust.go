@@ -27,7 +27,7 @@ type cargoMessage struct {
 
 // compileRust runs cargo with the profile in Cargo.toml, and returns the module's path in cargo's
 // target directory.
-func compileRust(ctx context.Context, dir, temporary string, probe bool) (string, error) {
+func compileRust(ctx context.Context, dir, temporary, target string, probe bool) (string, error) {
 	home := os.Getenv("CARGO_HOME")
 	if user, err := os.UserHomeDir(); home == "" && err == nil {
 		home = filepath.Join(user, ".cargo")
@@ -40,6 +40,9 @@ func compileRust(ctx context.Context, dir, temporary string, probe bool) (string
 			"`",
 		env: append(environment("CARGO_PROFILE_", "CARGO_ENCODED_RUSTFLAGS="),
 			"CARGO_ENCODED_RUSTFLAGS="+strings.Join(flags, "\x1f")),
+	}
+	if target != "" {
+		c.env = append(c.env, "CARGO_TARGET_DIR="+target)
 	}
 
 	args := []string{
