@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -115,22 +114,4 @@ func ParseTypedAmount(text string) (typed.Amount, error) {
 		return 0, err
 	}
 	return typed.ParseAmount(text)
-}
-
-// ParseBrainNumber reads the number of a Brain's slot from an argument.
-func ParseBrainNumber(text string) (abi.BrainID, error) {
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		return 0, usage.Errorf("invalid Brain number %.20q; `cerberus brain list` shows the numbers",
-			text)
-	}
-	return BrainNumber(n)
-}
-
-// BrainNumber returns the slot with a number, or a usage error if there is none.
-func BrainNumber(n int) (abi.BrainID, error) {
-	if n < 1 || n > abi.BrainsMax {
-		return 0, usage.Errorf("the slot number must be from 1 to %d, not %d", abi.BrainsMax, n)
-	}
-	return abi.BrainID(n), nil
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -59,6 +60,12 @@ func OpenOrShipped(name, modelFile string) ([]byte, io.ReadCloser, error) {
 	}
 
 	return Open(name, modelFile)
+}
+
+// Ships reports whether a Brain of this name ships with the program.
+func Ships(name string) bool {
+	shipped, _ := plugins.Shipped() // A damaged program has none.
+	return slices.ContainsFunc(shipped, func(b plugins.Brain) bool { return b.Name == name })
 }
 
 // DefaultDir returns the directory of Brains that `make build` puts beside this program. If there

@@ -1,6 +1,7 @@
 package modules
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
@@ -33,8 +34,18 @@ func takenSlots(
 	return own, taken, nil
 }
 
-// slotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
-// that holds neither a Brain nor a seal.
+// SlotOf returns the slot that [slotFor] chooses for a module.
+func SlotOf(ctx context.Context, c *client.Client, module []byte) (abi.BrainID, error) {
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return 0, fmt.Errorf("%w: %w", client.ErrUsage, err)
+	}
+	return slotFor(ctx, c, m.Name, 0)
+}
+
+// slotFor returns the given slot or, for 0, that of the Brain with this name. A new Brain gets a
+// slot that holds neither a Brain nor a seal: one that the caller has a licence for, or else the
+// first that nobody has one for.
 func slotFor(ctx context.Context, c *client.Client, name string, given int) (abi.BrainID, error) {
 	if given < 0 || given > abi.BrainsMax {
 		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
@@ -46,6 +57,20 @@ func slotFor(ctx context.Context, c *client.Client, name string, given int) (abi
 	own, taken, err := takenSlots(ctx, c, name)
 	if err != nil || own != 0 {
 		return own, err
+	}
+
+	_, licensed, err := c.Slots(ctx)
+	if err != nil {
+		return 0, err
+	}
+
+	caller := c.Address()
+	for _, b := range licensed {
+		id := abi.BrainID(b.GetNumber())
+		if !taken[id] && bytes.Equal(b.GetLicence().GetOwner(), caller[:]) {
+			return id, nil
+		}
+		taken[id] = true
 	}
 
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {

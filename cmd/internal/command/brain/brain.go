@@ -18,7 +18,7 @@ func New(env *cli.Env) *cobra.Command {
 		Short: "Create, build and manage Brains",
 		Example: "  cerberus brain new greeting\n" +
 			"  cerberus brain build greeting\n" +
-			"  cerberus brain register greeting.wasm --brain 9 --activate",
+			"  cerberus brain register greeting.wasm --activate",
 		Long: brainLong,
 		Args: cobra.NoArgs,
 	}

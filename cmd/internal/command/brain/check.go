@@ -18,6 +18,7 @@ can find, with the limit, the actual value, the byte offset and the fix.
 Otherwise it reports what the module's Plans need: keys, client and node memory,
 cost, precision, and whether verifying a proof is cheaper than recomputing.
 For a language Brain it reports its graph, memory, and traffic per token.
+A Brain's directory is built first.
 
 Check also runs the entry points on a sample request. With --request it shows
 the log and the vectors; otherwise it generates a request from the manifest.
@@ -35,13 +36,13 @@ func newCheck(env *cli.Env) *cobra.Command {
 	var tolerance float64
 	o := toolchain.CheckOptions{Advise: forecast.Attestation}
 	c := &cobra.Command{
-		Use:     "check FILE.wasm",
+		Use:     "check (FILE.wasm | DIR)",
 		Short:   "Validate a module and show the resources it needs",
 		Example: "  cerberus brain check greeting.wasm --request '{\"features\": {\"age\": 60}}'",
 		Long:    checkLong,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			o.Module, o.Compiler = args[0], cli.CompilerCommand()
+			o.Compiler = cli.CompilerCommand()
 			if c.Flags().Changed("tolerance") {
 				o.Tolerance = &tolerance
 			}
@@ -57,6 +58,13 @@ func newCheck(env *cli.Env) *cobra.Command {
 				}
 			}
 
+			module, remove, err := moduleOf(c.Context(), env, args[0], o.Model)
+			if err != nil {
+				return err
+			}
+			defer remove()
+			o.Module = module
+
 			p := cli.NewProgress(env)
 			o.Progress = p.Step
 			report, err := toolchain.Check(c.Context(), o)
@@ -64,6 +72,7 @@ func newCheck(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("check module: %w", err)
 			}
+			report.File = args[0]
 			if err := printCheck(env, report); err != nil {
 				return err
 			}

@@ -53,10 +53,12 @@ func newInspect(env *cli.Env) *cobra.Command {
 	return c
 }
 
-// isBrain reports whether an argument is the name or number of a Brain and no file.
+// isBrain reports whether an argument is the name or number of a Brain and no file. A Brain's
+// directory usually has its name, and does not hide it.
 func isBrain(arg string) bool {
 	_, err := os.Stat(arg)
-	return os.IsNotExist(err) && abi.ValidName(arg) && filepath.Ext(arg) != ".wasm"
+	noFile := os.IsNotExist(err) || isDirectory(arg)
+	return noFile && abi.ValidName(arg) && filepath.Ext(arg) != ".wasm"
 }
 
 // inspectSlot shows a Brain as the cluster has it.

@@ -13,9 +13,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const priceLong = `Price sets the price of one run of the Brain with the number BRAIN; 0 makes it
-free. Only the owner or an admin may set it. The owner is the licence holder or,
-in a cluster without licences, the author.
+const priceLong = `Price sets the price of one run of BRAIN, which is a name or a number; 0 makes
+it free. Only the owner or an admin may set it. The owner is the licence holder
+or, in a cluster without licences, the author.
 
 For a language Brain it is the price of a block of 64 tokens, paid without a
 proof.
@@ -33,7 +33,7 @@ func newPrice(env *cli.Env) *cobra.Command {
 	}
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := cli.ParseBrainNumber(args[0])
+		id, err := env.FindBrain(c, args[0])
 		if err != nil {
 			return err
 		}
@@ -57,10 +57,10 @@ func newPrice(env *cli.Env) *cobra.Command {
 	return c
 }
 
-const transferLong = `Transfer gives the licence for the number BRAIN, along with its Brain and price,
-to another address. The new owner then decides which module runs, even if
-you wrote the Brain, and needs the author role to register versions. A staked
-licence cannot be transferred.`
+const transferLong = `Transfer gives the licence for BRAIN, a name or a number, along with its Brain
+and price, to another address. The new owner then decides which module runs,
+even if you wrote the Brain, and needs the author role to register versions. A
+staked licence cannot be transferred.`
 
 func newTransfer(env *cli.Env) *cobra.Command {
 	f := new(cli.ActFlags)
@@ -73,7 +73,7 @@ func newTransfer(env *cli.Env) *cobra.Command {
 	}
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := cli.ParseBrainNumber(args[0])
+		id, err := env.FindBrain(c, args[0])
 		if err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ func newTransfer(env *cli.Env) *cobra.Command {
 	return c
 }
 
-const releaseLong = `Release retires the Brain with the number BRAIN and frees the number. Staked units
+const releaseLong = `Release retires BRAIN, a name or a number, and frees the number. Staked units
 are returned when its last question has finished; burnt units are not. A staked
 licence can be released only after 90 days.`
 
@@ -110,7 +110,7 @@ func newRelease(env *cli.Env) *cobra.Command {
 	}
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := cli.ParseBrainNumber(args[0])
+		id, err := env.FindBrain(c, args[0])
 		if err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func newReclaim(env *cli.Env) *cobra.Command {
 		Example: "  cerberus brain reclaim 17",
 		Args:    cobra.ExactArgs(1),
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
-			id, err := cli.ParseBrainNumber(args[0])
+			id, err := conn.FindBrain(ctx, args[0])
 			if err != nil {
 				return err
 			}

@@ -3,51 +3,78 @@ package brain
 import (
 	"context"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
+
+const activateLong = `Activate selects a registered version of BRAIN, which is a name or a number.
+VERSION is the one in the manifest, or at least four digits from the start of
+the module's digest. A digest needs no BRAIN. If several modules match, the
+command lists them and changes nothing.`
 
 func newActivate(env *cli.Env) *cobra.Command {
 	var number int
 	c := &cobra.Command{
-		Use:     "activate sha256:DIGEST --brain N",
-		Short:   "Select the version that new tasks run",
-		Example: "  cerberus brain activate sha256:9c1d… --brain 9",
-		Args:    cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			id, err := cli.BrainNumber(number)
+		Use:   "activate [BRAIN@]VERSION",
+		Short: "Select the version that new tasks run",
+		Long:  activateLong,
+		Example: "  cerberus brain activate greeting@1.1.0\n" +
+			"  cerberus brain activate greeting@9c1d",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			var id abi.BrainID
+			version := args[0]
+			if c.Flags().Changed("brain") {
+				id, err = cli.BrainNumber(number)
+			} else if brain, rest, found := strings.Cut(args[0], "@"); found {
+				version = rest
+				id, err = env.FindBrain(c, brain)
+			}
 			if err != nil {
 				return err
 			}
-
-			digest, err := abi.ParseDigest(args[0])
-			if err != nil {
-				return usage.Wrap(err)
+			if err := modules.CheckVersionText(version); err != nil {
+				return err
 			}
 
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return conn.Activate(ctx, id, digest)
+				return activate(ctx, conn, id, version)
 			})(c, nil)
 		},
 	}
 
 	env.AddWait(c)
-	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
+	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024, instead of BRAIN@")
 	return c
+}
+
+// activate activates a version of the Brain with a number, or of any Brain if that is 0.
+func activate(ctx context.Context, conn *cli.Conn, id abi.BrainID, version string) error {
+	if digest, err := abi.ParseDigest(version); err == nil && id != 0 {
+		return conn.Activate(ctx, id, digest)
+	}
+
+	found, err := modules.FindVersion(ctx, conn.Client, id, version)
+	if err != nil {
+		return err
+	}
+	return conn.Activate(ctx, found.Brain, found.Module)
 }
 
 func newRetire(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:     "retire N",
+		Use:     "retire BRAIN",
 		Short:   "Retire a Brain; its running tasks finish first",
-		Example: "  cerberus brain retire 9",
+		Example: "  cerberus brain retire greeting\n  cerberus brain retire 9",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := cli.ParseBrainNumber(args[0])
+			id, err := env.FindBrain(c, args[0])
 			if err != nil {
 				return err
 			}
@@ -60,18 +87,18 @@ func newRetire(env *cli.Env) *cobra.Command {
 	return c
 }
 
-const quorumLong = `Quorum sets how many validators must agree on a proof of the Brain number N. A
-value of 0 selects the cluster's default.`
+const quorumLong = `Quorum sets how many validators must agree on a proof of BRAIN, a name or a
+number. A value of 0 selects the cluster's default.`
 
 func newQuorum(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:     "quorum N VALIDATORS",
+		Use:     "quorum BRAIN VALIDATORS",
 		Short:   "Set how many validators must agree on a Brain's proofs",
-		Example: "  cerberus brain quorum 9 2",
+		Example: "  cerberus brain quorum greeting 2",
 		Long:    quorumLong,
 		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := cli.ParseBrainNumber(args[0])
+			id, err := env.FindBrain(c, args[0])
 			if err != nil {
 				return err
 			}

@@ -10,14 +10,15 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const registerLong = `Register uploads a module to the cluster, either as a new Brain with a free number
 or as a new version of a Brain that you own. It requires the author role, which
 an admin grants.
 
-Instead of a file, you can name a Brain that ships with cerberus, such as
-sentiment.`
+Instead of a file, you can give a Brain's directory, which is built first, or
+name a Brain that ships with cerberus, such as sentiment.`
 
 func newRegister(env *cli.Env) *cobra.Command {
 	var (
@@ -27,18 +28,26 @@ func newRegister(env *cli.Env) *cobra.Command {
 	)
 
 	c := &cobra.Command{
-		Use:     "register MODULE.wasm --brain N",
+		Use:     "register (MODULE.wasm | DIR)",
 		Short:   "Register a module version under a Brain number",
 		Long:    registerLong,
-		Example: "  cerberus brain register greeting.wasm --brain 9 --activate",
+		Example: "  cerberus brain register greeting.wasm --activate",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			id, err := cli.BrainNumber(number)
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			var id abi.BrainID
+			if c.Flags().Changed("brain") {
+				if id, err = cli.BrainNumber(number); err != nil {
+					return err
+				}
+			}
+
+			file, remove, err := moduleToRegister(c.Context(), env, args[0], model, id)
 			if err != nil {
 				return err
 			}
+			defer remove()
 
-			module, weights, err := modules.OpenOrShipped(args[0], model)
+			module, weights, err := modules.OpenOrShipped(file, model)
 			if err != nil {
 				return err
 			}
@@ -51,16 +60,41 @@ func newRegister(env *cli.Env) *cobra.Command {
 	}
 
 	env.AddWait(c)
-	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
+	c.Flags().IntVar(&number, "brain", 0,
+		"Brain number, 1 to 1024 (default: the Brain's own, or a free one)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().BoolVar(&activate, "activate", false, "also activate the version")
 	return c
 }
 
+// moduleToRegister is like [moduleOf], but does not build a directory that is named like a shipped
+// Brain. Scripts rely on such a name with a number to mean the shipped one.
+func moduleToRegister(
+	ctx context.Context, env *cli.Env, arg, modelFlag string, id abi.BrainID,
+) (file string, remove func(), err error) {
+	if !isDirectory(arg) || !modules.Ships(arg) {
+		return moduleOf(ctx, env, arg, modelFlag)
+	}
+
+	if id == 0 {
+		return "", nil, usage.Errorf("%s is ambiguous: write ./%[1]s for the directory, or add "+
+			"--brain N for the Brain that ships with cerberus", arg)
+	}
+	env.Note("registering the shipped " + arg + "; write ./" + arg + " for the directory")
+	return arg, func() {}, nil
+}
+
+// register registers a module under a number, or finds one if that is 0.
 func register(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module []byte, model io.Reader,
 	activate bool,
-) error {
+) (err error) {
+	if id == 0 {
+		if id, err = modules.SlotOf(ctx, conn.Client, module); err != nil {
+			return err
+		}
+	}
+
 	v, err := modules.Register(ctx, conn.Client, id, module, model, activate)
 	if err != nil {
 		return err

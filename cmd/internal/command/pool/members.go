@@ -27,11 +27,11 @@ type memberFlags struct{ anyone, listed, add, remove []string }
 func NewBrainMembers(env *cli.Env) *cobra.Command {
 	var f memberFlags
 	c := &cobra.Command{
-		Use: "members N", Short: "Show or choose a Brain's miners and validators",
+		Use: "members BRAIN", Short: "Show or choose a Brain's miners and validators",
 		Long: brainMembersLong, Example: "  cerberus brain members 17 --anyone miner",
 		Args: cobra.ExactArgs(1),
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
-			id, numberErr := cli.ParseBrainNumber(args[0])
+			id, numberErr := conn.FindBrain(ctx, args[0])
 			changes, err := f.changes(id)
 			if err := cmp.Or(numberErr, err); err != nil {
 				return err

@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/membership"
@@ -71,7 +72,7 @@ func newWorker(env *cli.Env, verb, short, role string) *cobra.Command {
 
 	flags := c.Flags()
 	flags.StringVar(&f.pool, "pool", "", "`file` with the pool's key")
-	flags.StringVar(&f.brain, "brain", "", "`number` of the Brain that a bonded pool works for")
+	flags.StringVar(&f.brain, "brain", "", "`number` or name of the Brain that a bonded pool works for")
 	flags.StringVar(&f.bond, "bond", "", "least `units` to bond; a larger bond gets more work")
 	flags.IntVar(&f.Slots, "slots", 0, "tasks at once (default: one for two cores)")
 	flags.Var((*bytesize.Value)(&f.MemoryBytes), "memory-bytes",
@@ -166,9 +167,12 @@ func newLog(env *cli.Env) *slog.Logger {
 func joinPool(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags,
 ) (*identity.Key, error) {
-	id, err := cli.ParseBrainNumber(f.brain)
-	if err != nil && f.brain != "" {
-		return nil, err
+	var id abi.BrainID
+	if f.brain != "" {
+		var err error
+		if id, err = conn.FindBrain(ctx, f.brain); err != nil {
+			return nil, err
+		}
 	}
 
 	path := cmp.Or(f.pool, filepath.Join(env.Home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))

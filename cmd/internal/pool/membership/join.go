@@ -19,7 +19,7 @@ type JoinOptions struct {
 	KeyFile string
 	// Validator is set for a worker that validates. Any other one mines.
 	Validator bool
-	// Brain is the one that a bonded pool works for, and BrainRef is its number as the user wrote it.
+	// Brain is the one that a bonded pool works for, and BrainRef is how the user referred to it.
 	// Without a Brain, the pool is taken as it is.
 	Brain    abi.BrainID
 	BrainRef string
