@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/devnode"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -29,6 +30,11 @@ const devLong = `Dev runs a single node for development, with you as its admin. 
 activates the Brains that ship with cerberus, or those in the --brains
 directory, through the same API that authors use. You can register more,
 and the node is a member for your seals.
+
+With DIR, it watches the Brain in that directory. After each save it builds the
+Brain, checks it on DIR/rows.csv, and activates or publishes it for this --home.
+A broken edit leaves the last good version running. --json then prints one line
+for the node, and one for each build; see docs/reference/brains.md.
 
 With --model, it also registers a language model. The first start downloads and
 imports it as "cerberus brain import" does, and caches the result under --home.
@@ -54,14 +60,15 @@ const brainsUsage = "directory of built Brains to use instead of the shipped one
 // NewDev returns "cerberus dev".
 func NewDev(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "dev",
+		Use:   "dev [DIR]",
 		Short: "Run a local development node with the shipped Brains",
 		Long:  devLong,
 		Example: "  cerberus dev\n" +
+			"  cerberus dev greeting\n" +
 			"  cerberus dev --model HuggingFaceTB/SmolLM2-135M-Instruct\n" +
 			"  cerberus dev --data-dir ./node --listen 127.0.0.1:7500",
 		Annotations: cli.UsualFlags("model", "brains", "data-dir", "listen", "setup-dir", "attached"),
-		Args:        cobra.NoArgs,
+		Args:        cobra.MaximumNArgs(1),
 	}
 	var brains string
 	c.Flags().StringVar(&brains, "brains", modules.DefaultDir(), brainsUsage)
@@ -73,11 +80,19 @@ func NewDev(env *cli.Env) *cobra.Command {
 	flags := addNodeFlags(c)
 	c.Flags().Lookup(
 		"setup-dir").Usage = "directory of the proving setup (default: a development setup)"
-	c.RunE = func(c *cobra.Command, _ []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
+		var dir string
+		if len(args) == 1 {
+			dir = args[0]
+			if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+				return usage.Errorf("%q is not a directory; `cerberus brain new` creates one for a Brain", dir)
+			}
+		}
+
 		if attached {
 			defer attach(env, c)()
 		}
-		return runDev(env, c, flags, brains, sources)
+		return runDev(env, c, flags, brains, sources, dir)
 	}
 	return c
 }
@@ -95,8 +110,9 @@ func attach(env *cli.Env, c *cobra.Command) context.CancelFunc {
 }
 
 // runDev starts the node, prepares it with the Brains of a directory and the models, and waits.
+// Meanwhile it watches dir, unless that is empty.
 func runDev(
-	env *cli.Env, c *cobra.Command, flags *nodeFlags, brains string, sources []string,
+	env *cli.Env, c *cobra.Command, flags *nodeFlags, brains string, sources []string, dir string,
 ) (err error) {
 	scratch, err := os.MkdirTemp("", "cerberus-dev-")
 	if err != nil {
@@ -130,7 +146,9 @@ func runDev(
 	}
 
 	// A program that reads JSON from both streams would stumble over a sentence.
-	report := devReport{dataDir: cfg.DataDir, early: !env.JSON && cfg.LogFormat != "json"}
+	report := devReport{
+		dataDir: cfg.DataDir, early: !env.JSON && cfg.LogFormat != "json", watched: dir,
+	}
 	if report.setup, err = setups.Load(cfg.SetupDir); err != nil {
 		return err
 	}
@@ -150,6 +168,9 @@ func runDev(
 	}
 	started()
 
+	if dir != "" && c.Context().Err() == nil {
+		return watchBrain(env, c, n, report, scratch)
+	}
 	return waitNode(c.Context(), n)
 }
 
@@ -162,6 +183,8 @@ type devReport struct {
 	generated bool
 	// early allows a notice about the node before it is complete.
 	early bool
+	// watched is the directory of the Brain to watch, or is empty.
+	watched string
 }
 
 // prepareDev takes the node through its preparation. It writes to standard output only at the end,
@@ -246,11 +269,14 @@ func announceJSON(env *cli.Env, c *cobra.Command, r devReport) error {
 	if r.setup != nil {
 		ready["setup"] = r.setup.Verifier().Digest().String()
 	}
-	if attached, _ := c.Flags().GetBool("attached"); !attached {
+	if attached, _ := c.Flags().GetBool("attached"); !attached && r.watched == "" {
 		return env.PrintJSON(ready)
 	}
+	return printJSONLine(env, ready)
+}
 
-	line, err := json.Marshal(ready)
+func printJSONLine(env *cli.Env, v any) error {
+	line, err := json.Marshal(v)
 	if err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}
@@ -288,14 +314,21 @@ func nextStepText(env *cli.Env, c *cobra.Command, r devReport) string {
 		}
 	}
 
-	try := firstCommand(r.brains, foreign)
-	if r.url != client.DefaultNode {
-		try = "--node " + r.url + " " + try
+	if r.watched != "" {
+		return fmt.Sprintf("%swatching %s\n", proves, r.watched)
+	}
+	return proves + tryText(env, c, r.url, firstCommand(r.brains, foreign))
+}
+
+// tryText returns the line that suggests a command for the node at url.
+func tryText(env *cli.Env, c *cobra.Command, url, try string) string {
+	if url != client.DefaultNode {
+		try = "--node " + url + " " + try
 	}
 	if c.Flags().Changed("home") {
 		try = fmt.Sprintf("--home %q %s", env.Home, try)
 	}
-	return fmt.Sprintf("%stry:  cerberus %s\n", proves, try)
+	return fmt.Sprintf("try:  cerberus %s\n", try)
 }
 
 // firstCommand returns a command to try with these Brains. A foreign setup is a development setup
