@@ -1,9 +1,11 @@
 package toolchain_test
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,20 +13,32 @@ import (
 )
 
 func TestCheckFailsRootOfZero(t *testing.T) {
-	b := build(t, createFrom(t, toolchain.Go, map[string]string{
+	dir := createFrom(t, toolchain.Go, map[string]string{
 		toolchain.ManifestFile: "nearest/manifest.json",
 		"main.go":              "nearest/main.go",
-		"model.bin":            "nearest/model.bin",
-	}))
+	})
 
-	r := check(t, toolchain.CheckOptions{Module: b.ModulePath, Data: "testdata/nearest/exact.csv"})
+	// Each row lies exactly on a centre.
+	var centres []byte
+	rows := "x,y,z,label\n"
+	for i := range 10 {
+		for _, value := range []float64{float64(i)/8 - 0.5, 0.25, float64(i%3) / 4} {
+			centres = binary.LittleEndian.AppendUint64(centres, math.Float64bits(value))
+			rows += fmt.Sprint(value, ",")
+		}
+		rows += "near\n"
+	}
+	write(t, filepath.Join(dir, "model.bin"), string(centres))
+	b := build(t, dir)
+
+	r := checkRows(t, b, rows)
 	wantText(t, r.Text(), "0 of 10 rows pass\n", "decode can fail within the error of encryption", "clamp")
 	if r.Table.Open > 0 {
 		t.Errorf("%d failed rows are also called open", r.Table.Open)
 	}
 
 	// The squared distance of 0.0001 is within what a proof allows, but far above the real noise.
-	r = checkRows(t, b, "a,b,c,d,e,f,label\n0.902,0.896,-0.887,-0.83,0.671,0.472,p0\n")
+	r = checkRows(t, b, "x,y,z,label\n-0.49,0.25,0,near\n")
 	wantText(t, r.Text(), "1 of 1 rows pass")
 }
 
