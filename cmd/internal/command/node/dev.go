@@ -78,8 +78,8 @@ func NewDev(env *cli.Env) *cobra.Command {
 	c.Flags().BoolVar(&attached, "attached", false,
 		"report readiness in one line of JSON; stop with the parent process or standard input")
 	flags := addNodeFlags(c)
-	c.Flags().Lookup(
-		"setup-dir").Usage = "directory of the proving setup (default: a development setup)"
+	setupDir := c.Flags().Lookup("setup-dir")
+	setupDir.Usage = "directory of the proving setup (default: a development setup)"
 	c.RunE = func(c *cobra.Command, args []string) error {
 		var dir string
 		if len(args) == 1 {
