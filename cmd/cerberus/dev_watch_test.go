@@ -177,6 +177,10 @@ func TestDevWatchesABrain(t *testing.T) {
 	w.edit("rows.csv", "pressure,label\n", "pressure,remark\n")
 	w.edit("rows.csv", "200,10,120,\n", "")
 	w.must(os.Rename("rows.csv", "stone/rows.csv"))
+	w.report(false, `the column "remark" is neither an input nor an answer`)
+
+	w.must(os.WriteFile("rows.csv", []byte("id,age\n1,60\n2,40\n3,70\n"), 0o600))
+	w.must(os.Rename("rows.csv", "stone/rows.csv"))
 	w.report(true, "3 have an answer, but no column")
 	w.run(exitOK, ask, "score -0.075")
 

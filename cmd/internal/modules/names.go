@@ -136,10 +136,11 @@ func chooseVersion(all []Version, id abi.BrainID, text string) (Version, error) 
 			"it; register it again", text)
 	case id != 0 && len(registered) > 0:
 		return Version{}, usage.Errorf("%.80q is neither a version of Brain %d nor the first %d or "+
-			"more digits of a digest; it has:%s", text, id, prefixDigitsMin, candidates(registered))
+			"more digits of a digest, and a replaced version must be registered again; it has:%s", text, id,
+			prefixDigitsMin, candidates(registered))
 	}
-	return Version{}, usage.Errorf("%.80q selects no registered module; `cerberus brain list` shows "+
-		"the versions and digests", text)
+	return Version{}, usage.Errorf("%.80q selects no registered module; write NAME@VERSION, or the "+
+		"start of a digest in lower case, as `cerberus brain list` shows them", text)
 }
 
 func (v Version) hasPrefix(text string) bool {

@@ -193,10 +193,14 @@ func (a *accuracy) blameConstant(
 	if others > 1 {
 		whom = "it and the other rounded constants"
 	}
-	return fmt.Sprintf("a constant of length %d with %d fractional bits rounds %.6g to %.6g; give %s at "+
-		"least %d bits", len(have), node.Frac, culprit.meant[at], have[at], whom,
-		a.sufficientBits(ctx, output, worst, allowed))
+	return fmt.Sprintf(
+		"a constant of length %d with %d fractional bits rounds %.6g to %.6g; give %s at "+
+			"least %d bits", len(have), node.Frac, culprit.meant[at], have[at], whom,
+		a.sufficientBits(ctx, output, worst, allowed/adviceMargin))
 }
+
+// adviceMargin leaves room in the advised bits for a worse input than the trials have found.
+const adviceMargin = 2
 
 // sufficientBits returns the fewest fractional bits with which the constants keep an output within
 // allowed. A lucky rounding does not count, so the next two numbers of bits must pass too.

@@ -42,7 +42,7 @@ type CheckOptions struct {
 	// Compiler and Progress are as in [BuildOptions].
 	Compiler []string
 	Progress func(string)
-	// LabelOptional runs a table that has no column of expected answers, instead of refusing it.
+	// LabelOptional runs a table that has only inputs and identifiers, instead of refusing it.
 	LabelOptional bool
 	// OnRow, if set, receives each row of Data with its answer, which is nil if it has none.
 	OnRow func(line int, request []byte, answer *hostcall.Answer)

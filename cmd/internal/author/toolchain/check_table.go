@@ -155,6 +155,11 @@ func (t *CheckedTable) read(
 		return nil, 0, fmt.Errorf("--label must name the column of expected answers, or be none; the "+
 			"columns are %s", ingest.List(list.Columns))
 	}
+	if column < 0 && o.LabelOptional {
+		if err := refuseUnreadColumns(header.Columns); err != nil {
+			return nil, 0, err
+		}
+	}
 	if t.Rows, t.Unassigned = len(list.Rows), list.Unassigned; column >= 0 {
 		t.Column = options.Label
 	}
@@ -162,6 +167,18 @@ func (t *CheckedTable) read(
 		t.tolerance = func(float64) float64 { return *o.Tolerance }
 	}
 	return list, column, nil
+}
+
+// refuseUnreadColumns refuses a column that is neither an input nor an identifier. In a table
+// without expected answers, it probably holds them under a name that the Brain no longer answers.
+func refuseUnreadColumns(columns []rows.Column) error {
+	for _, c := range columns {
+		if c.Field == "" && c.Name != "" && !rows.IsIdentifier(c.Name) {
+			return fmt.Errorf("the column %.80q is neither an input nor an answer; if it has the expected "+
+				`answers, name it "label" or like a number of the answer, and otherwise remove it`, c.Name)
+		}
+	}
+	return nil
 }
 
 // writtenDecimals matches the decimals in a cell, including the zeros at their end.

@@ -16,7 +16,9 @@ import (
 const activateLong = `Activate selects a registered version of BRAIN, which is a name or a number.
 VERSION is the one in the manifest, or at least four digits from the start of
 the module's digest. A digest needs no BRAIN. If several modules match, the
-command lists them and changes nothing.`
+command lists them and changes nothing.
+
+The version that was active is removed. To return to it, register it again.`
 
 func newActivate(env *cli.Env) *cobra.Command {
 	var number int
@@ -30,6 +32,9 @@ func newActivate(env *cli.Env) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			var id abi.BrainID
 			version := args[0]
+			if c.Flags().Changed("brain") && strings.Contains(version, "@") {
+				return usage.Errorf("name the Brain either with BRAIN@ or with --brain, not both")
+			}
 			if c.Flags().Changed("brain") {
 				id, err = cli.BrainNumber(number)
 			} else if brain, rest, found := strings.Cut(args[0], "@"); found {
