@@ -55,6 +55,10 @@ func writeGuest(t *testing.T, code []byte, digest abi.Digest) {
 		t.Fatal(err)
 	}
 	lines := strings.Fields(strings.ReplaceAll(string(text), " ", "\x00")) // a line is a word now
+	if n := len(lines); n > 0 && strings.HasPrefix(lines[n-1], digest.String()+"\x00") {
+		return // The sources still make the guest of the latest release.
+	}
+
 	if n := len(lines); n > 0 && !strings.Contains(lines[n-1], "\x00") {
 		old, err := abi.ParseDigest(lines[n-1])
 		if err == nil {
