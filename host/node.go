@@ -149,7 +149,8 @@ func Open(ctx context.Context, opts Options) (*Node, error) {
 		opts: opts, booted: make(chan struct{}), fatal: make(chan struct{}), cores: cores.New(0),
 	}
 	n.setup.Store(opts.Setup)
-	if n.gate = startup.GateOf(ctx); n.gate != nil && n.gate.HasLateSetup() {
+	n.gate = startup.GateOf(ctx)
+	if n.gate != nil && n.gate.HasLateSetup() {
 		n.late = new(lateSetup)
 	}
 	if n.opts.Log, err = n.tail.tee(opts.Log); err != nil {

@@ -221,7 +221,7 @@ func distances(v, w vectors) map[string]float64 {
 	return out
 }
 
-// distance returns the largest difference of two elements, which is infinite if one is no number.
+// distance returns the largest difference of two elements, which is infinite if one is NaN.
 func distance(v, w []float64) (largest float64) {
 	for i := range v {
 		largest = max(largest, math.Abs(v[i]-w[i]))
