@@ -101,6 +101,11 @@ const (
 	FieldEnum FieldType = "enum"
 	// FieldNumbers is an object from names, out of Keys, to finite numbers; any may miss.
 	FieldNumbers FieldType = "numbers"
+	// FieldArray is a list of exactly Length finite numbers. A module reads an element like a key of
+	// [FieldNumbers], with its index as the key: "0", "1" and so on.
+	FieldArray FieldType = "array"
+	// FieldBoolean is true or false. A module reads it like a [FieldNumber], as 1 or 0.
+	FieldBoolean FieldType = "boolean"
 )
 
 // Field is one field of the request document.
@@ -121,6 +126,8 @@ type Field struct {
 	KeysBy string `json:"keys_by,omitempty"`
 	// Keys lists the names that a numbers field may hold.
 	Keys map[string][]string `json:"keys,omitempty"`
+	// Length is the number of elements of an array field; 1 to [FieldKeysMax].
+	Length int `json:"length,omitempty"`
 }
 
 // Packing specifies how a vector is encoded in the ring.
@@ -165,8 +172,8 @@ type Output struct {
 	// Bound is the largest absolute value that an element may have.
 	Bound int               `json:"bound"`
 	When  map[string]string `json:"when,omitempty"`
-	// ErrorPPM is the author's bound on the difference of an element from that of the trained model,
-	// in millionths of Bound. Only a sealed Brain can have one. Clients add it to the stated error.
+	// ErrorPPM is the author's bound on the difference of an element from that of the trained model
+	// or the exact formula, in millionths of Bound. Clients add it to the stated error.
 	ErrorPPM int `json:"error_ppm,omitempty"`
 }
 
@@ -271,7 +278,18 @@ type Answer struct {
 	// MaxBytes bounds the text that decode answers; 0 means that there is none. A Brain that answers
 	// a text has no labels.
 	MaxBytes int `json:"max_bytes,omitempty"`
+	// Errors is [ErrorsBounded] or [ErrorsSampled] if decode can state the error of its own answer.
+	// It is empty for a Brain whose decode a client can only try at some points.
+	Errors string `json:"errors,omitempty"`
 }
+
+// The values of [Answer.Errors].
+const (
+	// ErrorsBounded means that the errors which the Brain states hold for every request.
+	ErrorsBounded = "bounded"
+	// ErrorsSampled means that they rest on samples of a function, which can miss a narrow feature.
+	ErrorsSampled = "sampled"
+)
 
 // InputsFor returns the inputs of a task with these public arguments, in order.
 func (m *Manifest) InputsFor(args Args) []Input {

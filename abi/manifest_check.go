@@ -220,7 +220,11 @@ func (m *Manifest) checkFieldType(at string, f Field) error {
 			return manifestError(at+".max_bytes", "is %d, outside 1 to %d", f.MaxBytes,
 				RequestBytesMax)
 		}
-	case FieldNumber:
+	case FieldNumber, FieldBoolean:
+	case FieldArray:
+		if f.Length < 1 || f.Length > FieldKeysMax {
+			return manifestError(at+".length", "is %d, outside 1 to %d", f.Length, FieldKeysMax)
+		}
 	case FieldEnum:
 		if err := checkLabels(at+".values", f.Values, EnumValuesMax); err != nil || !f.Public {
 			return err
@@ -311,8 +315,8 @@ func (m *Manifest) checkOutputs() error {
 		if o.Bound < 1 || o.Bound > boundMax {
 			return manifestError(at+".bound", "is %d, outside 1 to %d", o.Bound, boundMax)
 		}
-		if o.ErrorPPM != 0 && (o.ErrorPPM < 0 || o.ErrorPPM > million || !m.IsSealed()) {
-			return manifestError(at+".error_ppm", "needs model.sealed and a number up to %d", million)
+		if o.ErrorPPM < 0 || o.ErrorPPM > million {
+			return manifestError(at+".error_ppm", "is %d, outside 0 to %d", o.ErrorPPM, million)
 		}
 		if err := m.checkWhen(at, o.When); err != nil {
 			return err

@@ -105,3 +105,12 @@ const (
 	// excused one.
 	VoterOutages = 7
 )
+
+// Features of level 8.
+const (
+	// PublicErrors allows public Brains whose outputs declare their difference from the exact formula,
+	// and Brains whose decode states the error of its answer.
+	PublicErrors = 8
+	// TypedRequests allows request fields that are arrays or Booleans.
+	TypedRequests = 8
+)
