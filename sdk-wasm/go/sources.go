@@ -10,7 +10,7 @@ import (
 // sources holds this package's own files: `cerberus brain build` writes them out, so that
 // building a Brain needs no network, and `cerberus brain new` begins with the example.
 //
-//go:embed *.go brainutil example
+//go:embed *.go brainutil calc example
 var sources embed.FS
 
 // ModulePath is the import path of this SDK. `cerberus brain build` makes a module of that name of

@@ -1,0 +1,114 @@
+//go:build !wasip1
+
+package calc
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/guest"
+)
+
+// A Request holds the fields of a request for [Exact]: an int or a float64 for a number, a
+// []float64 for an array, a bool for a Boolean, and a string for a category or a public field.
+type Request map[string]any
+
+// An Answer is the result of [Exact].
+type Answer struct {
+	// Label is empty if the Brain has none.
+	Label   string
+	Numbers map[string]float64
+}
+
+// Exact answers a request in 64-bit floats, without series or encryption. The stated error of a
+// real answer bounds its distance from this one. Exact is for tests, and reads tables from the
+// current directory:
+//
+//	answer, err := calc.Exact(risk, calc.Request{"age": 61, "smoker": true})
+//
+// It refuses the same requests as a client, and reports the function's mistakes. Only the build can
+// tell whether the accuracy is reached.
+func Exact(define func(*Brain), request Request) (Answer, error) {
+	source := guest.Source{
+		Locate: true,
+		Table:  readFile,
+		Public: func(field *formula.Field) string {
+			// An invalid value is refused below, like that of any other field.
+			if value, _ := request[field.Name].(string); slices.Contains(field.Values, value) {
+				return value
+			}
+			return field.Values[0]
+		},
+	}
+
+	var f *formula.Formula
+	trace := tracer(define)
+	err := formula.Catch(func() {
+		f = trace(source)
+		f.Ranges()
+		f.TableRanges()
+	})
+	if err != nil {
+		return Answer{}, err
+	}
+
+	if err := request.checkFields(f); err != nil {
+		return Answer{}, err
+	}
+	return request.answer(f)
+}
+
+func readFile(file string) string {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		formula.Fail(err.Error() + "; put the table in the Brain's directory")
+	}
+	return string(text)
+}
+
+// checkFields checks what the evaluation does not read: unknown and public fields.
+func (r Request) checkFields(f *formula.Formula) error {
+	for _, name := range slices.Sorted(maps.Keys(r)) {
+		if f.Field(name) == nil {
+			return fmt.Errorf("the Brain has no field %q", name)
+		}
+	}
+
+	for _, field := range f.Fields {
+		if !field.Public {
+			continue
+		}
+		if _, err := field.Vector(r[field.Name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r Request) answer(f *formula.Formula) (Answer, error) {
+	reading, err := formula.Read(f.Nodes, func(field *formula.Field) any { return r[field.Name] })
+	if err != nil {
+		return Answer{}, err
+	}
+
+	results := f.Evaluate(f.Nodes, 0, reading.Leaf)
+	if err := results.CheckBetween(f.Nodes); err != nil {
+		return Answer{}, err
+	}
+	if !results.Finite(f.Nodes) {
+		return Answer{}, errors.New("a function in Map is not finite for this request")
+	}
+
+	answer := Answer{Numbers: make(map[string]float64)}
+	for _, number := range f.Numbers {
+		answer.Numbers[number.Name] = results.At(number.Node, 0).Low
+	}
+	if f.Label != nil {
+		answer.Label, _ = f.Label.Choose(results[f.Label.Node.ID])
+	}
+	return answer, nil
+}

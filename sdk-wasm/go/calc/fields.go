@@ -1,0 +1,137 @@
+package calc
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// Number declares a field with a number from low to high. Clients refuse a request outside that
+// range before they encrypt anything, and narrow ranges give better accuracy. The unit is shown to
+// users, and may be empty.
+func (b *Brain) Number(name string, low, high float64, unit string) Value {
+	return b.input(&formula.Field{
+		Name: name, Type: formula.NumberField, Length: 1, Limits: limitsOf(low, high), Unit: unit,
+	})
+}
+
+// Array declares a field with length numbers, each from low to high. The length is at most 4,096.
+func (b *Brain) Array(name string, length int, low, high float64, unit string) Value {
+	if length < 1 || length > lengthMax {
+		formula.Fail("the length is " + strconv.Itoa(length) + "; an array has 1 to " +
+			strconv.Itoa(lengthMax) + " numbers")
+	}
+
+	return b.input(&formula.Field{
+		Name: name, Type: formula.ArrayField, Length: length, Limits: limitsOf(low, high), Unit: unit,
+	})
+}
+
+// Boolean declares a field that is true or false. Its value is 1 or 0.
+func (b *Brain) Boolean(name string) Value {
+	return b.input(&formula.Field{
+		Name: name, Type: formula.BooleanField, Length: 1, Limits: limitsOf(0, 1),
+	})
+}
+
+// Category declares a field that has one of up to 64 values. The node does not learn which.
+func (b *Brain) Category(name string, values ...string) Category {
+	for _, value := range values {
+		checkName("a value", value)
+	}
+
+	field := enumField(name, values)
+	return Category{field: field, flags: b.input(field)}
+}
+
+// Public declares a field that has one of some values, and returns the request's. The node sees
+// it, so the function may branch on it with Go's `if`. The build plans each combination of public
+// values on its own, and there may be 64 of them. All must declare the same fields and answers.
+func (b *Brain) Public(name string, values ...string) string {
+	checkPlainName("the name of a public field", name)
+	for _, value := range values {
+		checkPlainName("a value of a public field", value)
+	}
+
+	field := enumField(name, values)
+	field.Public = true
+	b.declare(field)
+	return b.source.Public(field)
+}
+
+// Optional lets a request omit a field that is already declared. The field then has the value
+// fallback: a number, a []float64, a bool or a string, according to its type. The result is 1 if
+// the request has the field and otherwise 0, and may be ignored.
+func (b *Brain) Optional(name string, fallback any) Value {
+	field := b.formula.Field(name)
+	switch {
+	case field == nil:
+		formula.Fail("there is no field " + strconv.Quote(name) + "; declare it before this line")
+	case field.Public:
+		formula.Fail("a public field cannot be optional; use b.Category")
+	case field.Fallback != nil:
+		formula.Fail(strconv.Quote(name) + " is already optional; call Optional once")
+	}
+
+	vector, err := field.Vector(fallback)
+	if err != nil {
+		formula.Fail("the fallback is not a valid value: " + err.Error())
+	}
+	field.Fallback = vector
+
+	given := &formula.Node{Op: formula.Given, Field: field, Length: 1, Place: formula.Request}
+	return Value{b.formula.Append(given)}
+}
+
+func (b *Brain) input(field *formula.Field) Value {
+	b.declare(field)
+
+	n := &formula.Node{Op: formula.Input, Field: field, Length: field.Length, Place: formula.Request}
+	return Value{b.formula.Append(n)}
+}
+
+func (b *Brain) declare(field *formula.Field) {
+	checkName("the name of the field", field.Name)
+	if field.Unit != "" {
+		checkName("the unit", field.Unit)
+	}
+
+	f := b.formula
+	if f.Field(field.Name) != nil {
+		formula.Fail(strconv.Quote(field.Name) + " is already declared; keep its value in a variable")
+	}
+	if len(f.Fields) == fieldsMax {
+		formula.Fail("a request has at most " + strconv.Itoa(fieldsMax) + " fields; use b.Array")
+	}
+
+	field.Site = f.Here()
+	f.Fields = append(f.Fields, field)
+}
+
+func enumField(name string, values []string) *formula.Field {
+	if len(values) == 0 || len(values) > categoriesMax {
+		formula.Fail("the field has " + strconv.Itoa(len(values)) + " values; list 1 to " +
+			strconv.Itoa(categoriesMax))
+	}
+	for i, value := range values {
+		if slices.Contains(values[:i], value) {
+			formula.Fail("the value " + strconv.Quote(value) + " is listed twice; remove one")
+		}
+	}
+
+	return &formula.Field{
+		Name: name, Type: formula.EnumField, Length: len(values), Limits: limitsOf(0, 1),
+		Values: slices.Clone(values),
+	}
+}
+
+func limitsOf(low, high float64) interval.Interval {
+	limits := interval.Interval{Low: low, High: high}
+	if !limits.Finite() || low >= high {
+		formula.Fail("the range is " + interval.Text(low) + " to " + interval.Text(high) +
+			"; give two finite numbers, the smaller one first")
+	}
+	return limits
+}

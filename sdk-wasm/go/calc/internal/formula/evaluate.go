@@ -1,0 +1,163 @@
+package formula
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// stepSteepness makes the operation Step reach 0.999 at 1.
+const stepSteepness = 2.19
+
+// Results holds the value of each evaluated node, by its ID.
+type Results [][]interval.Interval
+
+// Evaluate computes nodes that are in order and include their operands. leaf may supply the value
+// of any node, and must do so for Input and Given; it returns nil for the others. Map is sampled at
+// that many steps.
+func (f *Formula) Evaluate(nodes []*Node, steps int, leaf func(*Node) []interval.Interval) Results {
+	results := make(Results, len(f.Nodes))
+	for _, n := range nodes {
+		value := leaf(n)
+		if value == nil {
+			value = results.compute(n, steps)
+		}
+		results[n.ID] = value
+	}
+	return results
+}
+
+// At returns element i of a node, whose only element stands for all if its length is 1.
+func (r Results) At(n *Node, i int) interval.Interval { return r[n.ID][i%n.Length] }
+
+func (r Results) compute(n *Node, steps int) []interval.Interval {
+	if n.Op == Literal {
+		return interval.Points(n.Values)
+	}
+
+	first := r[n.Operands[0].ID]
+	switch n.Op {
+	case Encrypt, Decrypt, Condition:
+		return first
+
+	case Slice:
+		return first[n.Start : n.Start+n.Length]
+
+	case Join:
+		var joined []interval.Interval
+		for _, operand := range n.Operands {
+			joined = append(joined, r[operand.ID]...)
+		}
+		return joined
+
+	case Sum:
+		var sum interval.Interval
+		for _, element := range first {
+			sum = sum.Add(element)
+		}
+		return []interval.Interval{sum}
+
+	case Between, Mixture:
+		clamped := slices.Clone(first)
+		for i := range clamped {
+			clamped[i] = clamped[i].Clamp(r.limits(n, i))
+		}
+		return clamped
+
+	default:
+		return r.applyToEach(n, steps)
+	}
+}
+
+// limits returns the range in which element i of a Between or a Mixture lies.
+func (r Results) limits(n *Node, i int) interval.Interval {
+	if n.Op == Between {
+		return n.Limits
+	}
+
+	limits := r.At(n.Operands[1], i)
+	for _, part := range n.Operands[2:] {
+		limits = limits.Hull(r.At(part, i))
+	}
+	return limits
+}
+
+func (r Results) applyToEach(n *Node, steps int) []interval.Interval {
+	left, right := n.Operands[0], n.Operands[len(n.Operands)-1]
+
+	value := make([]interval.Interval, n.Length)
+	for i := range value {
+		a, b := r.At(left, i), r.At(right, i)
+
+		// The elements of an array usually share their range, and sampling it is slow.
+		if i > 0 && a == r.At(left, i-1) && b == r.At(right, i-1) && !a.IsPoint() {
+			value[i] = value[i-1]
+		} else {
+			value[i] = n.Apply(a, b, steps)
+		}
+	}
+	return value
+}
+
+// Apply computes one element of an elementwise operation. One with a single operand ignores b.
+func (n *Node) Apply(a, b interval.Interval, steps int) interval.Interval {
+	switch n.Op {
+	case Add:
+		return a.Add(b)
+	case Sub:
+		return a.Sub(b)
+	case Mul:
+		return a.Mul(b)
+	case Div:
+		return a.Div(b)
+	case Pow:
+		return a.Pow(b)
+	case Max:
+		return a.Max(b)
+	case Min:
+		return a.Min(b)
+	case AtLeast:
+		return a.Sub(b).Rising(isNotNegative)
+	case Square:
+		return a.Square()
+	case Sqrt:
+		return a.Rising(math.Sqrt)
+	case Exp:
+		return a.Rising(math.Exp)
+	case Log:
+		return a.Rising(math.Log)
+	case Abs:
+		return a.Abs()
+	case Sigmoid:
+		return a.Rising(sigmoid)
+	case Step:
+		return a.Rising(step)
+	case Round:
+		return a.Rising(math.Round)
+	default:
+		return a.Sampled(n.Function, steps)
+	}
+}
+
+func isNotNegative(v float64) float64 {
+	if v >= 0 {
+		return 1
+	}
+	return 0
+}
+
+func sigmoid(v float64) float64 { return 1 / (1 + math.Exp(-v)) }
+
+func step(v float64) float64 { return math.Erfc(-stepSteepness*v) / 2 }
+
+// Finite reports whether all elements of some nodes are finite. Only a Map whose samples missed a
+// pole can make them otherwise.
+func (r Results) Finite(nodes []*Node) bool {
+	for _, n := range nodes {
+		if !Hull(r[n.ID]).Finite() {
+			return false
+		}
+	}
+	return true
+}

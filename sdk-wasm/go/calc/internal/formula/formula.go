@@ -1,0 +1,212 @@
+// Package formula holds what one run of an author's function has declared: the request's fields,
+// the graph of operations and the answer. It evaluates that graph on numbers and on ranges, and
+// knows nothing of encryption beyond the place of each value.
+package formula
+
+import (
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// A Formula is the record of one run, for one combination of public arguments.
+type Formula struct {
+	Name, Version, IntendedUse, LimitsOfUse string
+
+	Fields []*Field
+	// Nodes come after their operands.
+	Nodes   []*Node
+	Numbers []Number
+	// Label is nil for an answer that has only numbers.
+	Label *Label
+	// Tables has the files that were read, each once.
+	Tables []*Table
+
+	// Locate makes every declaration remember the author's line, which clients do not need.
+	Locate bool
+	// Site is where the author passed the function to this package.
+	Site Site
+}
+
+// A Number is a named number of the answer.
+type Number struct {
+	Name, Unit string
+	Node       *Node
+	Site       Site
+}
+
+// A Table is a file of numbers.
+type Table struct {
+	File   string
+	Secret bool
+	// Limits contains every number of a secret table.
+	Limits interval.Interval
+	// Numbers counts the numbers of all rows.
+	Numbers int
+	// Text is the content that the module may have: for a secret table, that of a stand-in.
+	Text string
+}
+
+// A Place says who can know a value.
+type Place uint8
+
+// The places. A value that depends on several takes the last of them.
+const (
+	// Constant is a public number.
+	Constant Place = iota
+	// Model is computed from secret tables alone, which happens during the build.
+	Model
+	// Request is computed by the client from the request.
+	Request
+	// Decrypted is computed by the client from the node's result.
+	Decrypted
+	// Encrypted is computed by the node.
+	Encrypted
+)
+
+// An Op is the operation of a [Node].
+type Op uint8
+
+// The operations. Those from Add on apply to each element, and repeat an operand of length 1.
+const (
+	// Literal has the node's Values.
+	Literal Op = iota
+	// Input is the value of the node's Field.
+	Input
+	// Given is 1 if the request has the node's Field, and otherwise 0.
+	Given
+	Encrypt
+	Decrypt
+	// Between is its operand, which must lie within the node's Limits.
+	Between
+	// Condition is its operand, whose range must lie within 0 and 1.
+	Condition
+	// Mixture is its first operand, which is known to lie between the others.
+	Mixture
+	Join
+	// Slice is a part of its operand, from the node's Start on.
+	Slice
+	Sum
+
+	Add
+	Sub
+	Mul
+	Div
+	Pow
+	Max
+	Min
+	AtLeast
+	Square
+	Sqrt
+	Exp
+	Log
+	Abs
+	Sigmoid
+	// Step is the smooth step that is within 0.001 of 0 at -1, and of 1 at 1.
+	Step
+	Round
+	// Map applies the node's Function.
+	Map
+)
+
+// Elementwise reports whether each element of the result depends on one element of each operand.
+func (op Op) Elementwise() bool { return op >= Add }
+
+// A Node is a vector that results from one operation.
+type Node struct {
+	Formula *Formula
+	// ID is the index in the formula's nodes.
+	ID       int
+	Op       Op
+	Operands []*Node
+	Length   int
+	Place    Place
+	// Secret reports that the value depends on a secret table.
+	Secret bool
+	Site   Site
+
+	Values []float64
+	Field  *Field
+	// Limits is the range of a Between, or the declared range of a secret Literal.
+	Limits interval.Interval
+	Start  int
+	// Accuracy is the largest error that a Decrypt allows.
+	Accuracy float64
+	Function func(float64) float64
+}
+
+// Append completes a node, whose operation, operands, length and place are set, and adds it.
+func (f *Formula) Append(n *Node) *Node {
+	n.Formula = f
+	n.ID = len(f.Nodes)
+	n.Site = f.Here()
+	for _, operand := range n.Operands {
+		n.Secret = n.Secret || operand.Secret
+	}
+
+	f.Nodes = append(f.Nodes, n)
+	return n
+}
+
+// Field returns the field of that name, or nil.
+func (f *Formula) Field(name string) *Field {
+	for _, field := range f.Fields {
+		if field.Name == name {
+			return field
+		}
+	}
+	return nil
+}
+
+// Answers returns the nodes that the answer is made of.
+func (f *Formula) Answers() []*Node {
+	var nodes []*Node
+	for _, number := range f.Numbers {
+		nodes = append(nodes, number.Node)
+	}
+	if f.Label != nil {
+		nodes = append(nodes, f.Label.Node)
+	}
+	return nodes
+}
+
+// Reach returns the nodes that some roots depend on, in order and with the roots. It does not look
+// beyond a node for which stop, if it is not nil, is true.
+func (f *Formula) Reach(roots []*Node, stop func(*Node) bool) []*Node {
+	needed := make([]bool, len(f.Nodes))
+	for _, root := range roots {
+		needed[root.ID] = true
+	}
+
+	for id := len(f.Nodes) - 1; id >= 0; id-- {
+		if n := f.Nodes[id]; needed[id] && (stop == nil || !stop(n)) {
+			for _, operand := range n.Operands {
+				needed[operand.ID] = true
+			}
+		}
+	}
+	return f.Select(func(n *Node) bool { return needed[n.ID] })
+}
+
+// Select returns the nodes that meet a condition, in order.
+func (f *Formula) Select(condition func(*Node) bool) []*Node {
+	var nodes []*Node
+	for _, n := range f.Nodes {
+		if condition(n) {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// Sampled reports whether the answer's error rests on samples of a function. A function of the
+// request alone does not count, because the client computes it exactly and checks its range.
+func (f *Formula) Sampled() bool {
+	for _, n := range f.Reach(f.Answers(), nil) {
+		if n.Op == Map && n.Place != Constant && n.Place != Request {
+			return true
+		}
+	}
+	return false
+}
+
+// IsScalarConstant reports whether the node is one public number.
+func (n *Node) IsScalarConstant() bool { return n.Place == Constant && n.Length == 1 }

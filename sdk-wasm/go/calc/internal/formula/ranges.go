@@ -1,0 +1,112 @@
+package formula
+
+import (
+	"slices"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// rangeSteps is the number of steps at which a Map is sampled for its range.
+const rangeSteps = 4096
+
+// Ranges encloses every value for all valid requests, and for all secret tables within their
+// limits. It fails at the first operation that may be undefined.
+func (f *Formula) Ranges() Results {
+	ranges := f.Evaluate(f.Nodes, rangeSteps, func(n *Node) []interval.Interval {
+		if n.Op == Literal && n.Secret {
+			return slices.Repeat([]interval.Interval{n.Limits}, n.Length)
+		}
+		return anyRequest(n)
+	})
+
+	for _, n := range f.Nodes {
+		for i, r := range ranges[n.ID] {
+			if !r.Finite() {
+				FailAt(n.Site, ranges.whyUndefined(n, i))
+			}
+			if n.Op == Between {
+				ranges.checkOverlap(n, i)
+			}
+			if n.Op == Condition && (r.Low < 0 || r.High > 1) {
+				FailAt(n.Site, "the condition can be "+r.String()+", but must lie from 0 to 1; compare "+
+					"the value with AtLeast or Above")
+			}
+		}
+	}
+	return ranges
+}
+
+// TableRanges is like [Formula.Ranges] for the numbers that the secret tables really have. It fails
+// if they can take a value out of the range that the author has stated, since no client can check
+// that.
+func (f *Formula) TableRanges() Results {
+	ranges := f.Evaluate(f.Nodes, rangeSteps, anyRequest)
+
+	for _, n := range f.Nodes {
+		if n.Op != Between || !n.Secret {
+			continue
+		}
+
+		reach := Hull(ranges[n.Operands[0].ID])
+		if !n.Limits.Contains(reach) {
+			FailAt(n.Site, "with the secret table, this value can be "+reach.String()+
+				"; widen the range in Between, or narrow those of the inputs")
+		}
+	}
+	return ranges
+}
+
+// Hull returns the smallest interval that contains all elements.
+func Hull(elements []interval.Interval) interval.Interval {
+	hull := elements[0]
+	for _, element := range elements {
+		hull = hull.Hull(element)
+	}
+	return hull
+}
+
+func anyRequest(n *Node) []interval.Interval {
+	switch n.Op {
+	case Input:
+		return slices.Repeat([]interval.Interval{n.Field.Limits}, n.Length)
+	case Given:
+		return []interval.Interval{{Low: 0, High: 1}}
+	default:
+		return nil
+	}
+}
+
+func (r Results) checkOverlap(n *Node, i int) {
+	reach := r.At(n.Operands[0], i)
+	if reach.High < n.Limits.Low || reach.Low > n.Limits.High {
+		FailAt(n.Site, "this value is "+reach.String()+", so it is never between "+
+			interval.Text(n.Limits.Low)+" and "+interval.Text(n.Limits.High)+"; correct the range")
+	}
+}
+
+func (r Results) whyUndefined(n *Node, i int) string {
+	const fix = "; narrow the ranges of the inputs, limit the value with Max or Min, or state its " +
+		"range with Between"
+	if !n.Op.Elementwise() {
+		return "this value can exceed the largest 64-bit float" + fix
+	}
+
+	first := r.At(n.Operands[0], i).String()
+	last := r.At(n.Operands[len(n.Operands)-1], i).String()
+	switch {
+	case n.Op == Div && r.At(n.Operands[1], i).Contains(interval.Point(0)):
+		return "the divisor can be " + last + ", which includes 0" + fix
+	case n.Op == Sqrt:
+		return "the argument of Sqrt can be " + first + ", but must not be negative" + fix
+	case n.Op == Log:
+		return "the argument of the logarithm can be " + first + ", but must be above 0" + fix
+	case n.Op == Pow:
+		return "the base can be " + first + " and the exponent " + last +
+			", and not all these powers are finite" + fix
+	case n.Op == Map:
+		return "the argument of Map can be " + first + ", and the function is not finite in all of " +
+			"that range" + fix
+	default:
+		return "the operand can be " + first + ", and the result can exceed the largest 64-bit float" + fix
+	}
+}

@@ -1,0 +1,83 @@
+package formula
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// A Reading holds the vectors of the fields that a request gives.
+type Reading map[*Field][]float64
+
+// Read checks the fields of a request that some nodes need. lookup returns the Go value of a field,
+// or nil if the request omits it.
+func Read(nodes []*Node, lookup func(*Field) any) (Reading, error) {
+	reading := make(Reading)
+	for _, n := range nodes {
+		if n.Field == nil || reading[n.Field] != nil {
+			continue
+		}
+
+		value := lookup(n.Field)
+		if value == nil && n.Field.Fallback != nil {
+			continue
+		}
+		if value == nil {
+			return nil, errors.New(n.Field.Name + " is missing")
+		}
+
+		vector, err := n.Field.Vector(value)
+		if err != nil {
+			return nil, err
+		}
+		reading[n.Field] = vector
+	}
+	return reading, nil
+}
+
+// Leaf returns the value of an Input or a Given, and nil for other nodes.
+func (r Reading) Leaf(n *Node) []interval.Interval {
+	vector, given := r[n.Field]
+	switch {
+	case n.Op == Input && given:
+		return interval.Points(vector)
+	case n.Op == Input:
+		return interval.Points(n.Field.Fallback)
+	case n.Op == Given && given:
+		return []interval.Interval{interval.Point(1)}
+	case n.Op == Given:
+		return []interval.Interval{interval.Point(0)}
+	default:
+		return nil
+	}
+}
+
+// CheckBetween refuses a request that takes the operand of an evaluated Between out of its range.
+func (r Results) CheckBetween(nodes []*Node) error {
+	for _, n := range nodes {
+		if n.Op != Between {
+			continue
+		}
+
+		for _, value := range r[n.Operands[0].ID] {
+			if !n.Limits.Contains(value) {
+				return OutOfRange(n, value, n.Limits)
+			}
+		}
+	}
+	return nil
+}
+
+// OutOfRange returns the refusal of a request for which a node leaves its range. It names fields
+// and not lines, because the client's user reads it.
+func OutOfRange(n *Node, value, limits interval.Interval) error {
+	var names []string
+	for _, source := range n.Formula.Reach([]*Node{n}, nil) {
+		if source.Op == Input {
+			names = append(names, source.Field.Name)
+		}
+	}
+	return errors.New("the formula accepts " + limits.String() + " for a value that is " +
+		value.String() + " here; it is computed from " + strings.Join(names, ", "))
+}

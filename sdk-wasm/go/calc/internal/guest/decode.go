@@ -1,0 +1,115 @@
+package guest
+
+import (
+	"errors"
+
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/lower"
+)
+
+// errorSteps is the number of steps at which a Map after Decrypt is sampled within the error.
+const errorSteps = 16
+
+var errNotFinite = errors.New("a function in Map is not finite for this request")
+
+// Decode implements [brain.Brain]. In an error run, each output ends with a radius, and the answer
+// has the largest error of each number, and the label only if it is settled.
+func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
+	f, plan, err := m.load(res.Call)
+	if err != nil {
+		return err
+	}
+
+	// A detached task has no request, so it is only read if the answer needs it.
+	nodes := f.Reach(f.Answers(), func(n *formula.Node) bool { return n.Op == formula.Decrypt })
+	reading, err := formula.Read(nodes, lookupIn(&brain.Request{Call: res.Call}))
+	if err != nil || res.Err() != nil {
+		return errors.Join(res.Err(), err)
+	}
+
+	evaluate := func(decrypted map[int][]interval.Interval) formula.Results {
+		return f.Evaluate(nodes, errorSteps, func(n *formula.Node) []interval.Interval {
+			if n.Op == formula.Decrypt {
+				return decrypted[n.ID]
+			}
+			return reading.Leaf(n)
+		})
+	}
+
+	points, ranges := readOutputs(res, plan)
+	if res.Err() != nil {
+		return res.Err()
+	}
+
+	centre := evaluate(points)
+	if !centre.Finite(nodes) {
+		return errNotFinite
+	}
+	if len(ranges) == 0 {
+		answerValues(ans, f, centre)
+		return nil
+	}
+
+	around := evaluate(ranges)
+	if !around.Finite(nodes) {
+		return errNotFinite
+	}
+	answerErrors(ans, f, centre, around)
+	return nil
+}
+
+// readOutputs returns the decrypted values by the ID of their nodes, and in an error run also the
+// ranges around them. All are clamped to the exact value's range, which can only reduce their error.
+// A square root therefore never sees a zero that has decrypted as slightly negative.
+func readOutputs(res *brain.Result, plan *lower.Plan) (points, ranges map[int][]interval.Interval) {
+	points = make(map[int][]interval.Interval)
+	ranges = make(map[int][]interval.Interval)
+
+	for i, output := range plan.Outputs {
+		numbers := res.Values(outputName(i))
+		if len(numbers) < len(output.Elements) {
+			return nil, nil
+		}
+
+		convert := func(radius float64) []interval.Interval {
+			values := make([]interval.Interval, len(output.Elements))
+			for j, element := range output.Elements {
+				values[j] = element.Value(interval.Point(numbers[j]).Widen(radius)).Clamp(element.Range)
+			}
+			return values
+		}
+
+		points[output.Node] = convert(0)
+		if len(numbers) > len(output.Elements) {
+			ranges[output.Node] = convert(numbers[len(numbers)-1])
+		}
+	}
+	return points, ranges
+}
+
+func answerValues(ans *brain.Answer, f *formula.Formula, results formula.Results) {
+	for _, number := range f.Numbers {
+		// Adding zero turns a negative zero into a positive one.
+		ans.Number(number.Name, results.At(number.Node, 0).Low+0)
+	}
+
+	if f.Label != nil {
+		label, _ := f.Label.Choose(results[f.Label.Node.ID])
+		ans.Label(label)
+	}
+}
+
+func answerErrors(ans *brain.Answer, f *formula.Formula, centre, around formula.Results) {
+	for _, number := range f.Numbers {
+		ans.Number(number.Name, around.At(number.Node, 0).Distance(centre.At(number.Node, 0)))
+	}
+
+	if f.Label == nil {
+		return
+	}
+	if label, settled := f.Label.Choose(around[f.Label.Node.ID]); settled {
+		ans.Label(label)
+	}
+}

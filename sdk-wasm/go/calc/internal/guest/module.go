@@ -1,0 +1,211 @@
+// Package guest implements the three entry points of a module for an author's function.
+//
+// A module without stored data is a planner: its encode answers the requests of `cerberus brain
+// build`, as docs/FORMATS.md specifies. The build then stores the chosen plans in the same module,
+// which makes it the Brain. Planning in WebAssembly gives the same bytes on every machine.
+package guest
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/lower"
+)
+
+var (
+	errNoPlan = errors.New("a Brain of package calc has no manifest.json, because the build writes " +
+		"one; delete the file")
+	errUnstable = errors.New("the Brain's function does not declare what it did during the build; its " +
+		"author must make it the same in every run")
+)
+
+// A Source supplies what a run of the author's function reads.
+type Source struct {
+	// Public returns the value of a public field.
+	Public func(*formula.Field) string
+	// Table returns the text of a file, or fails.
+	Table func(file string) string
+	// Locate is that of the formula.
+	Locate bool
+}
+
+// A Module is the Brain of an author's function.
+type Module struct {
+	// Trace runs the function, and may fail with a mistake.
+	Trace func(Source) *formula.Formula
+	// Stored returns what the build has stored.
+	Stored func() Entries
+}
+
+// Encode implements [brain.Brain].
+func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
+	if len(m.Stored()) == 0 {
+		return m.servePlanning(req, enc)
+	}
+
+	f, plan, err := m.load(req.Call)
+	if err != nil {
+		return err
+	}
+
+	limits := f.Select(func(n *formula.Node) bool { return n.Op == formula.Between && !n.Secret })
+	roots := limits
+	for _, input := range plan.Inputs {
+		roots = append(roots, f.Nodes[input.Node])
+	}
+
+	// Fields that only decode needs are checked too, before anything is encrypted.
+	reading, err := formula.Read(f.Nodes, lookupIn(req))
+	if err != nil {
+		return err
+	}
+	results := f.Evaluate(f.Reach(roots, nil), 0, reading.Leaf)
+	if err := results.CheckBetween(limits); err != nil {
+		return err
+	}
+
+	for i, input := range plan.Inputs {
+		numbers, err := encodeInput(f.Nodes[input.Node], results[input.Node], input.Elements)
+		if err != nil {
+			return err
+		}
+		enc.Put(inputName(i), 0, numbers)
+	}
+	return nil
+}
+
+func encodeInput(
+	n *formula.Node, values []interval.Interval, elements []lower.Element,
+) ([]float64, error) {
+	numbers := make([]float64, len(values))
+	for i, element := range elements {
+		// Exp and Log need not be monotone in their last bit. Beyond that, only a Map whose samples have
+		// missed a peak can leave the range.
+		tolerated := element.Range.Widen(0x1p-48 * element.Range.Magnitude())
+		if !tolerated.Contains(values[i]) {
+			return nil, formula.OutOfRange(n, values[i], element.Range)
+		}
+		numbers[i] = element.Register(values[i].Clamp(element.Range)).Low
+	}
+	return numbers, nil
+}
+
+// Infer implements [brain.Brain]. It replays the stored steps, and does not run the function.
+func (m Module) Infer(g *brain.Graph) error {
+	plan, err := m.plan(g.Call)
+	if err != nil {
+		return err
+	}
+
+	registers := make([]brain.Vector, len(plan.Steps))
+	for i, step := range plan.Steps {
+		var constants brain.Vector
+		if step.Count > 0 {
+			constants = g.Model(tensorName(plan.Tensor), step.Offset, step.Count)
+		}
+
+		switch a := registers[step.A]; step.Op {
+		case lower.Input:
+			registers[i] = g.Input(inputName(step.A))
+		case lower.Add:
+			registers[i] = g.Add(a, registers[step.B])
+		case lower.Mul:
+			registers[i] = g.Mul(a, registers[step.B])
+		case lower.Shift:
+			registers[i] = g.Add(a, constants)
+		case lower.Weigh:
+			registers[i] = g.MulPlain(a, constants)
+		case lower.Dot:
+			registers[i] = g.Dot(a, constants)
+		case lower.MatVec:
+			registers[i] = g.MatVec(constants, a, step.B, step.Count/step.B)
+		case lower.Chebyshev:
+			registers[i] = g.Chebyshev(a, constants, -1, 1, 0)
+		}
+	}
+
+	for i, output := range plan.Outputs {
+		g.Output(outputName(i), registers[output.Register])
+	}
+	return nil
+}
+
+// plan returns the plan for the run's public arguments.
+func (m Module) plan(call *brain.Call) (*lower.Plan, error) {
+	stored := m.Stored()
+
+	var values []string
+	for name := range strings.SplitSeq(stored[publicEntry], ",") {
+		if name != "" {
+			values = append(values, call.Arg(name))
+		}
+	}
+
+	data, ok := stored[planEntry(values)]
+	if !ok {
+		return nil, errNoPlan
+	}
+	return lower.ParsePlan([]byte(data)), nil
+}
+
+// load runs the author's function, and returns its formula with the plan.
+func (m Module) load(call *brain.Call) (*formula.Formula, *lower.Plan, error) {
+	plan, err := m.plan(call)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	stored := m.Stored()
+	source := Source{
+		Public: func(field *formula.Field) string { return call.Arg(field.Name) },
+		Table:  func(file string) string { return stored[tablePrefix+file] },
+	}
+
+	var f *formula.Formula
+	if formula.Catch(func() { f = m.Trace(source) }) != nil || f.Fingerprint() != plan.Fingerprint {
+		return nil, nil, errUnstable
+	}
+	return f, plan, nil
+}
+
+// lookupIn returns a function that reads a field of the host's request as a Go value.
+func lookupIn(req *brain.Request) func(*formula.Field) any {
+	return func(field *formula.Field) any {
+		var value any
+		var given bool
+
+		switch field.Type {
+		case formula.EnumField:
+			value, given = req.Text(field.Name)
+		case formula.NumberField:
+			value, given = req.Number(field.Name)
+		case formula.BooleanField:
+			var number float64
+			number, given = req.Number(field.Name)
+			value = number != 0
+		case formula.ArrayField:
+			numbers := make([]float64, field.Length)
+			for i := range numbers {
+				numbers[i], given = req.NumberIn(field.Name, strconv.Itoa(i))
+			}
+			value = numbers
+		}
+
+		if !given {
+			return nil
+		}
+		return value
+	}
+}
+
+func planEntry(values []string) string { return planPrefix + strings.Join(values, ",") }
+
+func inputName(index int) string { return "x" + strconv.Itoa(index) }
+
+func outputName(index int) string { return "y" + strconv.Itoa(index) }
+
+func tensorName(index int) string { return "c" + strconv.Itoa(index) }

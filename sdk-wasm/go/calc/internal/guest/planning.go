@@ -1,0 +1,194 @@
+package guest
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/lower"
+)
+
+const (
+	// variantsMax is a manifest's limit on the combinations of public arguments.
+	variantsMax = 64
+	// bytesPerNumber is how many bytes of the response each number of the input vector carries.
+	bytesPerNumber = 3
+	// repeatsMax is how often the function is run again to see whether it is stable. Go starts a small
+	// map at a random one of eight places, so many runs can have the same order.
+	repeatsMax = 32
+)
+
+// servePlanning answers a planning request. Encode can only return numbers, so the response is
+// packed into them, after its length.
+func (m Module) servePlanning(req *brain.Request, enc *brain.Encoder) error {
+	request, ok := req.Text("planning")
+	if !ok {
+		return errNoPlan
+	}
+
+	response := m.Respond(ParseEntries(request))
+	numbers := make([]float64, 1+(len(response)+bytesPerNumber-1)/bytesPerNumber)
+	numbers[0] = float64(len(response))
+	for i := range len(response) {
+		numbers[1+i/bytesPerNumber] += float64(int(response[i]) << (8 * (i % bytesPerNumber)))
+	}
+
+	enc.Put("response", 0, numbers)
+	return nil
+}
+
+// Respond returns the entries that answer a planning request.
+func (m Module) Respond(request Entries) string {
+	p := &planner{module: m, request: request}
+
+	var response string
+	err := formula.Catch(func() {
+		if _, ok := request["variant"]; ok {
+			response = p.plan()
+		} else {
+			response = p.describe()
+		}
+	})
+
+	switch {
+	case p.missing != "":
+		return Entry("missing", p.missing) + Entry("mistake", err.Error())
+	case err != nil:
+		return Entry("mistake", err.Error())
+	default:
+		return response
+	}
+}
+
+type planner struct {
+	module  Module
+	request Entries
+	// missing is the name of a table that the request lacks.
+	missing string
+}
+
+// trace runs the function for one combination of public arguments, and returns their values. In the
+// order of the combinations, the first public field varies fastest.
+func (p *planner) trace(variant int, locate bool) (*formula.Formula, []string) {
+	var values []string
+	source := Source{
+		Locate: locate,
+		Table:  p.table,
+		Public: func(field *formula.Field) string {
+			value := field.Values[variant%len(field.Values)]
+			variant /= len(field.Values)
+			values = append(values, value)
+			return value
+		},
+	}
+
+	f := p.module.Trace(source)
+	return f, values
+}
+
+func (p *planner) table(file string) string {
+	text, ok := p.request[tablePrefix+file]
+	if !ok {
+		p.missing = file
+		formula.Fail("cannot read the table " + strconv.Quote(file))
+	}
+	return text
+}
+
+// describe checks all variants, and reports what they have in common.
+func (p *planner) describe() string {
+	first, _ := p.trace(0, true)
+	p.checkStable(first)
+
+	count := 1
+	var publicNames []string
+	for _, field := range first.Fields {
+		if !field.Public {
+			continue
+		}
+
+		publicNames = append(publicNames, field.Name)
+		if count *= len(field.Values); count > variantsMax {
+			formula.FailAt(field.Site, "the public fields have more than "+strconv.Itoa(variantsMax)+
+				" combinations; use b.Category for some")
+		}
+	}
+
+	variants := []*formula.Formula{first}
+	for variant := 1; variant < count; variant++ {
+		f, _ := p.trace(variant, true)
+		variants = append(variants, f)
+	}
+	formula.CheckVariants(variants)
+
+	var tables strings.Builder
+	for _, t := range distinctTables(variants) {
+		tables.WriteString(Entry(tablePrefix+t.File, t.Text))
+	}
+
+	return Entry("report", describeBrain(variants)) +
+		Entry("stored", Entry(publicEntry, strings.Join(publicNames, ","))) +
+		Entry("tables", tables.String())
+}
+
+func (p *planner) checkStable(first *formula.Formula) {
+	// Each run parses the tables again, so a Brain with large ones gets fewer.
+	bytes := 1
+	for _, t := range first.Tables {
+		bytes += len(p.request[tablePrefix+t.File])
+	}
+
+	for range min(repeatsMax, 1+(1<<19)/bytes) {
+		if f, _ := p.trace(0, false); f.Fingerprint() != first.Fingerprint() {
+			formula.FailAt(first.Site, "the function declares something else in each run; range over a "+
+				"slice instead of a map, and use no random numbers and no global state")
+		}
+	}
+}
+
+func distinctTables(variants []*formula.Formula) []*formula.Table {
+	var tables []*formula.Table
+	for _, f := range variants {
+		for _, t := range f.Tables {
+			if !slices.ContainsFunc(tables, func(u *formula.Table) bool { return u.File == t.File }) {
+				tables = append(tables, t)
+			}
+		}
+	}
+	return tables
+}
+
+// plan lowers one variant with the request's choices.
+func (p *planner) plan() string {
+	choices := lower.Choices{Gain: p.number("gain"), Boost: p.number("boost") != 0}
+	for degree := range strings.FieldsSeq(p.request["degrees"]) {
+		choices.Degrees = append(choices.Degrees, atoi(degree))
+	}
+
+	variant := p.number("variant")
+	f, values := p.trace(variant, true)
+	result := lower.Lower(f, choices, p.number("reveal") != 0)
+	result.Plan.Tensor = variant
+
+	var constants []byte
+	for _, constant := range result.Constants {
+		constants = lower.AppendWord(constants, uint64(constant))
+	}
+
+	return Entry("report", describePlan(f, values, result)) +
+		Entry("stored", Entry(planEntry(values), string(result.Plan.Bytes()))) +
+		Entry("constants", string(constants))
+}
+
+func (p *planner) number(name string) int { return atoi(p.request[name]) }
+
+func atoi(text string) int {
+	number, err := strconv.Atoi(text)
+	if err != nil {
+		formula.FailAt(nil, "the build sent a request that this SDK does not understand; replace the "+
+			"directory sdk with that of a new Brain")
+	}
+	return number
+}

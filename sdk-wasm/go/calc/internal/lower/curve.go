@@ -1,0 +1,181 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/series"
+)
+
+// cellSteps is the number of steps at which a Map is sampled within each cell of a bound.
+const cellSteps = 2
+
+// A chain says that a node is a function of one earlier node and of single constants, the same for
+// every element. However long the chain is, one series can compute it.
+type chain struct {
+	// base is that earlier node, or the node itself if there is none.
+	base *formula.Node
+	// curved reports that the function is not a polynomial.
+	curved bool
+}
+
+// An enclosure encloses a function's values on an interval.
+type enclosure = func(interval.Interval) interval.Interval
+
+func findChains(f *formula.Formula) []chain {
+	chains := make([]chain, len(f.Nodes))
+	for _, n := range f.Nodes {
+		chains[n.ID] = extendChain(n, chains)
+	}
+	return chains
+}
+
+func extendChain(n *formula.Node, chains []chain) chain {
+	if n.Place != formula.Encrypted || !n.Op.Elementwise() {
+		return chain{base: n}
+	}
+
+	extended := chain{curved: !isPolynomial(n)}
+	for _, operand := range n.Operands {
+		if operand.IsScalarConstant() {
+			continue
+		}
+
+		earlier := chains[operand.ID]
+		if operand.Place != formula.Encrypted || extended.base != nil && extended.base != earlier.base {
+			return chain{base: n}
+		}
+		extended.base = earlier.base
+		extended.curved = extended.curved || earlier.curved
+	}
+	return extended
+}
+
+func isPolynomial(n *formula.Node) bool {
+	if n.Op == formula.Div {
+		return n.Operands[1].Place != formula.Encrypted
+	}
+	return n.Op == formula.Add || n.Op == formula.Sub || n.Op == formula.Mul || n.Op == formula.Square
+}
+
+// isCurve reports whether a node is computed by a series. The linear end of a chain is left out, so
+// that values which differ only there share their series.
+func (l *lowering) isCurve(n *formula.Node) bool {
+	linear := isPolynomial(n) && slices.ContainsFunc(n.Operands, (*formula.Node).IsScalarConstant)
+	return l.chains[n.ID].curved && !linear
+}
+
+// curve returns a node as a function of its chain's base.
+func (l *lowering) curve(n *formula.Node) enclosure {
+	base := l.chains[n.ID].base
+	isLeaf := func(m *formula.Node) bool { return m == base || m.IsScalarConstant() }
+
+	var links []*formula.Node
+	values := make([]interval.Interval, n.ID+1)
+	for _, m := range n.Formula.Reach([]*formula.Node{n}, isLeaf) {
+		if isLeaf(m) {
+			values[m.ID] = l.ranges.At(m, 0)
+		} else {
+			links = append(links, m)
+		}
+	}
+
+	return func(argument interval.Interval) interval.Interval {
+		values[base.ID] = argument
+		for _, m := range links {
+			left, right := m.Operands[0], m.Operands[len(m.Operands)-1]
+			values[m.ID] = m.Apply(values[left.ID], values[right.ID], cellSteps)
+		}
+		return values[n.ID]
+	}
+}
+
+// series emits a series for a function of some forms.
+func (l *lowering) series(forms []form, function enclosure) []form {
+	domain := forms[0].exact
+	for _, f := range forms {
+		domain = domain.Hull(f.exact)
+	}
+
+	argument, scale, drift := l.argument(forms)
+	target := series.Target{
+		Domain: scale.Register(domain),
+		Drift:  drift.total(),
+		Enclose: func(t interval.Interval) interval.Interval {
+			return function(scale.Value(t).Clamp(domain))
+		},
+	}
+
+	degree := DegreeMin
+	if index := len(l.Series); index < len(l.choices.Degrees) {
+		degree = l.choices.Degrees[index]
+	}
+	l.Series = append(l.Series, Series{l.node.Site, degree})
+
+	fitted := series.Fit(target.At, degree)
+	bound := fitted.Bound(target)
+	if !bound.Range.Widen(bound.Error).Finite() {
+		l.fail("all elements share one series, and the function is not finite in all of their common " +
+			"range " + domain.String() + "; apply it to each element with At")
+	}
+
+	// What the fit does not explain is the fault of the series before it.
+	errors := make(deviation, len(l.Series)+1)
+	errors[len(l.Series)] = min(bound.FitError, bound.Error)
+	errors = errors.plus((bound.Error-errors.total())/drift.total(), drift)
+	return l.emitSeries(argument, fitted, bound.Range, errors)
+}
+
+// argument returns a register within [-1, 1] that has the forms in one scale, and its deviation.
+func (l *lowering) argument(forms []form) (*register, Scale, deviation) {
+	reach := forms[0].reach()
+	for _, f := range forms {
+		reach = reach.Hull(f.reach())
+	}
+
+	if !fitsSeries(forms, reach) {
+		scale := scaleFor(reach, 1, true)
+		forms = l.storePrecisely(forms, slices.Repeat([]Scale{scale}, len(forms)), 1)
+	}
+
+	scale := publicScales(forms)[0]
+	return aligned(forms), scale, worstDeviation(forms, scale.Factor)
+}
+
+// fitsSeries reports whether an existing register can be the argument, which saves a level. It must
+// fill [-1, 1], or the series would be fitted to numbers that never occur.
+func fitsSeries(forms []form, reach interval.Interval) bool {
+	r := aligned(forms)
+	if r == nil || r.magnitude() > 1 {
+		return false
+	}
+
+	scales := slices.Compact(publicScales(forms))
+	return len(scales) == 1 && scales[0].Register(reach).Radius() > 0.999
+}
+
+func (l *lowering) emitSeries(
+	argument *register, fitted series.Series, exact interval.Interval, errors deviation,
+) []form {
+	scale := scaleFor(exact.Widen(errors.total()), l.gain(), false)
+
+	fitted[0] -= scale.Offset
+	coefficients := l.reserve(len(fitted))
+	for k, coefficient := range fitted {
+		coefficients[k] = l.quantise(public(coefficient / scale.Factor))
+	}
+
+	rounding := deviation{constantError * float64(len(fitted))}
+	result := slot{scale.Register(exact), rounding.plus(1/scale.Factor, errors)}
+	r := &register{
+		step:  l.emit(Step{Op: Chebyshev, A: argument.step}, coefficients),
+		slots: slices.Repeat([]slot{result}, len(argument.slots)),
+	}
+
+	forms := make([]form, len(r.slots))
+	for i := range forms {
+		forms[i] = slotForm(r, i, scale)
+	}
+	return forms
+}

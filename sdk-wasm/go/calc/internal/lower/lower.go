@@ -1,0 +1,298 @@
+package lower
+
+import (
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// vectorsMax is a manifest's limit on inputs, and on outputs.
+const vectorsMax = 16
+
+// Choices are what the build decides by asking the compiler.
+type Choices struct {
+	// Degrees has the degree of each series. Any further ones have [DegreeMin].
+	Degrees []int
+	// Gain is the size to which inputs are scaled, and unless it is 1, other registers too. A proof
+	// leaves the same absolute room in every rounding, so large registers are more precise. But a
+	// series needs an argument within 1, and an output must be within 16, so they can cost a level.
+	Gain int
+	// Boost spends a level to compute sums at a large size, before a series or an output.
+	Boost bool
+}
+
+// DegreeMin is the degree of a series for which none is chosen.
+const DegreeMin = 3
+
+// A Result is a lowered formula.
+type Result struct {
+	Plan Plan
+	// Constants are integers with [FractionBits].
+	Constants []int64
+	// InputBound is the bound of every input.
+	InputBound int
+	Outputs    []Output
+	Series     []Series
+}
+
+// An Output describes the register of a Decrypt.
+type Output struct {
+	Node  *formula.Node
+	Bound int
+	// Unit is the value, in the author's unit, of a difference of 1 in the register.
+	Unit float64
+	// Errors add up to a bound on the register's distance from the formula. The first is that of
+	// rounding, and the others are those of the series.
+	Errors []float64
+}
+
+// A Series is a fitted function of the Program.
+type Series struct {
+	Site   formula.Site
+	Degree int
+}
+
+type lowering struct {
+	Result
+
+	choices Choices
+	// ranges holds for any secret tables within their limits. tables has the numbers that follow from
+	// the real ones, and is nil if the constants are to be stand-ins.
+	ranges, tables formula.Results
+	chains         []chain
+	forms          [][]form
+	products       map[[2]*register]*register
+	// node is the one that is being lowered, and gets the blame for a mistake.
+	node *formula.Node
+}
+
+// Lower lowers a formula, and fails with a mistake if that is not possible. Unless reveal is set,
+// each secret constant is replaced by the largest number that it could be.
+func Lower(f *formula.Formula, choices Choices, reveal bool) *Result {
+	l := &lowering{
+		choices:  choices,
+		ranges:   f.Ranges(),
+		chains:   findChains(f),
+		forms:    make([][]form, len(f.Nodes)),
+		products: make(map[[2]*register]*register),
+	}
+	if reveal {
+		l.tables = f.TableRanges()
+	}
+	l.Plan.Fingerprint = f.Fingerprint()
+	l.InputBound = choices.Gain
+
+	for _, n := range l.schedule(f) {
+		l.node = n
+		if n.Op == formula.Decrypt {
+			l.output(n)
+			continue
+		}
+
+		forms := slices.Clone(l.lower(n))
+		for i := range forms {
+			forms[i] = forms[i].within(l.ranges.At(n, i))
+		}
+		l.forms[n.ID] = forms
+	}
+	return &l.Result
+}
+
+// schedule returns every Decrypt and the nodes whose forms it needs, in order.
+func (l *lowering) schedule(f *formula.Formula) []*formula.Node {
+	needed := make([]bool, len(f.Nodes))
+	for _, n := range slices.Backward(f.Nodes) {
+		needed[n.ID] = needed[n.ID] || n.Op == formula.Decrypt
+		if !needed[n.ID] {
+			continue
+		}
+
+		for _, source := range l.sources(n) {
+			needed[source.ID] = true
+		}
+	}
+	return f.Select(func(n *formula.Node) bool { return needed[n.ID] })
+}
+
+func (l *lowering) sources(n *formula.Node) []*formula.Node {
+	switch {
+	case n.Op == formula.Encrypt, n.Place == formula.Constant, n.Place == formula.Model:
+		return nil
+	case l.isCurve(n):
+		return []*formula.Node{l.chains[n.ID].base}
+	case n.Op == formula.Mixture:
+		return n.Operands[:1]
+	default:
+		return n.Operands
+	}
+}
+
+func (l *lowering) lower(n *formula.Node) []form {
+	switch {
+	case n.Place != formula.Encrypted:
+		return l.constants(n)
+	case n.Op == formula.Encrypt:
+		return l.input(n)
+	case l.isCurve(n):
+		return l.series(l.forms[l.chains[n.ID].base.ID], l.curve(n))
+	case n.Op.Elementwise():
+		return l.arithmetic(n)
+	}
+
+	first := l.forms[n.Operands[0].ID]
+	switch n.Op {
+	case formula.Slice:
+		return first[n.Start : n.Start+n.Length]
+	case formula.Sum:
+		return []form{sum(first)}
+	case formula.Join:
+		var joined []form
+		for _, operand := range n.Operands {
+			joined = append(joined, l.forms[operand.ID]...)
+		}
+		return joined
+	default: // The node only narrows a range.
+		return first
+	}
+}
+
+func (l *lowering) constants(n *formula.Node) []form {
+	forms := make([]form, n.Length)
+	for i, limits := range l.ranges[n.ID] {
+		w := weight{limits.Low, limits}
+		if l.tables != nil {
+			w.value = l.tables.At(n, i).Low
+		}
+		forms[i] = constantForm(w)
+	}
+	return forms
+}
+
+// arithmetic lowers an elementwise operation that is not a curve.
+func (l *lowering) arithmetic(n *formula.Node) []form {
+	left := l.repeated(n.Operands[0], n.Length)
+	if n.Op == formula.Square {
+		return l.square(left)
+	}
+
+	right := l.repeated(n.Operands[1], n.Length)
+	switch {
+	case n.Op == formula.Add:
+		return zip(left, right, form.add)
+	case n.Op == formula.Sub:
+		return zip(left, right, form.sub)
+	case n.Op == formula.Div:
+		return zip(left, right, func(a, b form) form { return a.times(b.constant.reciprocal()) })
+	case n.Op == formula.Mul:
+		return l.multiply(left, right)
+	default:
+		return l.extreme(left, right, n.Op)
+	}
+}
+
+// extreme lowers Max and Min, which are the mean plus or minus half of the distance.
+func (l *lowering) extreme(left, right []form, op formula.Op) []form {
+	distance := l.series(zip(left, right, form.sub), interval.Interval.Abs)
+	combine := form.add
+	if op == formula.Min {
+		combine = form.sub
+	}
+
+	twice := zip(zip(left, right, form.add), distance, combine)
+	for i := range twice {
+		twice[i] = twice[i].times(public(0.5))
+	}
+	return twice
+}
+
+func (l *lowering) repeated(n *formula.Node, length int) []form {
+	return slices.Repeat(l.forms[n.ID], length/n.Length)
+}
+
+func zip(left, right []form, combine func(a, b form) form) []form {
+	forms := make([]form, len(left))
+	for i := range forms {
+		forms[i] = combine(left[i], right[i])
+	}
+	return forms
+}
+
+func (l *lowering) input(n *formula.Node) []form {
+	if len(l.Plan.Inputs) == vectorsMax {
+		l.fail("a Brain may encrypt " + strconv.Itoa(vectorsMax) + " times; pass several values to " +
+			"one Encrypt, and separate them with At")
+	}
+
+	r := &register{step: l.emit(Step{Op: Input, A: len(l.Plan.Inputs)}, nil)}
+	vector := Vector{Node: n.ID, Register: r.step}
+	forms := make([]form, n.Length)
+	for i, exact := range l.ranges[n.ID] {
+		scale := scaleFor(exact, float64(l.choices.Gain), l.choices.Gain == 1)
+		rounding := floatError * exact.Magnitude() / scale.Factor
+
+		r.slots = append(r.slots, slot{scale.Register(exact), deviation{rounding}})
+		vector.Elements = append(vector.Elements, Element{scale, exact})
+		forms[i] = slotForm(r, i, scale)
+	}
+
+	l.Plan.Inputs = append(l.Plan.Inputs, vector)
+	return forms
+}
+
+func (l *lowering) output(n *formula.Node) {
+	if len(l.Outputs) == vectorsMax {
+		l.fail("a Brain may decrypt " + strconv.Itoa(vectorsMax) + " times; join the values with " +
+			"calc.Join, and decrypt them together")
+	}
+
+	forms := l.forms[n.Operands[0].ID]
+	if !l.fitsOutput(forms) {
+		forms = l.storePrecisely(forms, outputScales(forms), outputBoundMax)
+	}
+
+	r, scales := aligned(forms), publicScales(forms)
+	unit := math.Abs(scales[0].Factor)
+	vector := Vector{Node: n.ID, Register: r.step}
+	for i, f := range forms {
+		vector.Elements = append(vector.Elements, Element{scales[i], f.exact})
+	}
+
+	l.Plan.Outputs = append(l.Plan.Outputs, vector)
+	l.Outputs = append(l.Outputs, Output{
+		Node: n, Bound: int(math.Ceil(r.magnitude())), Unit: unit,
+		Errors: worstDeviation(forms, unit),
+	})
+}
+
+// fitsOutput reports whether an existing register can be the output, which saves a level. An input
+// cannot, since the node would then have nothing to prove.
+func (l *lowering) fitsOutput(forms []form) bool {
+	r := aligned(forms)
+	if r == nil || l.Plan.Steps[r.step].Op == Input || publicScales(forms) == nil {
+		return false
+	}
+
+	taken := slices.ContainsFunc(l.Plan.Outputs, func(v Vector) bool { return v.Register == r.step })
+	return !taken && r.magnitude() > 1 && r.magnitude() <= outputBoundMax
+}
+
+// outputScales centres each element, and gives all the same factor, because clients have one error
+// for the whole output.
+func outputScales(forms []form) []Scale {
+	scales := make([]Scale, len(forms))
+	var factor float64
+	for i, f := range forms {
+		scales[i] = scaleFor(f.reach(), outputBoundMax, true)
+		factor = max(factor, scales[i].Factor)
+	}
+
+	for i := range scales {
+		scales[i].Factor = factor
+	}
+	return scales
+}
+
+func (l *lowering) fail(text string) { formula.FailAt(l.node.Site, text) }

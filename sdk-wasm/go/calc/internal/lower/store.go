@@ -1,0 +1,184 @@
+package lower
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+const (
+	// FractionBits is the number of fractional bits of every constant.
+	FractionBits = 44
+	// constantError bounds the rounding of a constant, and constantMax its size.
+	constantError = 1.0 / (1 << FractionBits)
+	constantMax   = 1 << (62 - FractionBits)
+	// constantsMax bounds the constants of one Program.
+	constantsMax = 1 << 17
+
+	// outputBoundMax is the largest number that fits a Program's last level.
+	outputBoundMax = 16
+	// boostGain is the size at which [Choices.Boost] computes a sum.
+	boostGain = 256
+	// room keeps a register within its bound although its constants are rounded.
+	room = 1 + 0x1p-16
+)
+
+// scaleFor returns a scale that fills a register up to gain. Unless centred is set, it avoids an
+// offset where that loses little, since a product of such registers needs no further terms.
+func scaleFor(values interval.Interval, gain float64, centred bool) Scale {
+	if values.IsPoint() {
+		return Scale{values.Low, max(values.Magnitude()*floatError, 0x1p-500)}
+	}
+	if centred || values.Radius() < values.Magnitude()/8 {
+		return Scale{values.Middle(), values.Radius() * room / gain}
+	}
+	return Scale{0, values.Magnitude() * room / gain}
+}
+
+// emit appends a step, and returns its index.
+func (l *lowering) emit(step Step, constants []int64) int {
+	step.Offset, step.Count = len(l.Constants), len(constants)
+	l.Constants = append(l.Constants, constants...)
+	l.Plan.Steps = append(l.Plan.Steps, step)
+	return len(l.Plan.Steps) - 1
+}
+
+// reserve fails unless there is room for more constants.
+func (l *lowering) reserve(count int) []int64 {
+	if len(l.Constants)+count > constantsMax {
+		l.fail("the node would need more than " + strconv.Itoa(constantsMax) + " constants; use shorter " +
+			"vectors, or do more before Encrypt")
+	}
+	return make([]int64, count)
+}
+
+// quantise rounds a weight to a constant of the model.
+func (l *lowering) quantise(w weight) int64 {
+	if !(w.limits.Magnitude() < constantMax) {
+		l.fail("the range of this value is too narrow beside that of its parts, which almost cancel; " +
+			"subtract them before Encrypt")
+	}
+	if w.limits.IsPoint() {
+		return int64(math.RoundToEven(math.Ldexp(w.limits.Low, FractionBits)))
+	}
+
+	value := w.value
+	if l.tables == nil {
+		value = w.limits.Magnitude()
+	}
+
+	// The compiler drops the rotations for zeros, and clients would see that in the keys.
+	if rounded := int64(math.RoundToEven(math.Ldexp(value, FractionBits))); rounded != 0 {
+		return rounded
+	}
+	return 1
+}
+
+// store computes forms into a new register with these scales, which takes one level. It returns
+// the same numbers as forms of that register.
+func (l *lowering) store(forms []form, scales []Scale) []form {
+	scaled := make([]form, len(forms))
+	sources := make(map[int]*register)
+	for i, f := range forms {
+		shifted := f.sub(constantForm(public(scales[i].Offset)))
+		scaled[i] = shifted.times(public(1 / scales[i].Factor))
+		for _, t := range f.terms {
+			sources[t.register.step] = t.register
+		}
+	}
+	if len(sources) == 0 {
+		l.fail("this value is the same for every request; use a constant instead")
+	}
+
+	sum := -1
+	for _, step := range slices.Sorted(maps.Keys(sources)) {
+		part := l.weigh(scaled, sources[step])
+		if sum >= 0 {
+			part = l.emit(Step{Op: Add, A: sum, B: part}, nil)
+		}
+		sum = part
+	}
+
+	offsets := l.reserve(len(forms))
+	for i, f := range scaled {
+		offsets[i] = l.quantise(f.constant)
+	}
+	if slices.ContainsFunc(offsets, func(offset int64) bool { return offset != 0 }) {
+		sum = l.emit(Step{Op: Shift, A: sum}, offsets)
+	}
+
+	r := &register{step: sum}
+	stored := make([]form, len(forms))
+	for i, f := range scaled {
+		r.slots = append(r.slots, slot{f.exact, f.deviation().plus(1, deviation{roundingOf(f)})})
+		stored[i] = slotForm(r, i, scales[i])
+		stored[i].exact = forms[i].exact
+	}
+	return stored
+}
+
+// roundingOf bounds the error that rounded constants add to a form.
+func roundingOf(f form) float64 {
+	magnitudes := 1.0
+	for _, t := range f.terms {
+		magnitudes += t.slot().magnitude()
+	}
+	return constantError * magnitudes
+}
+
+// weigh emits the part of some forms that comes from one register.
+func (l *lowering) weigh(forms []form, source *register) int {
+	rows, columns := len(forms), len(source.slots)
+
+	diagonal := rows == columns
+	for i, f := range forms {
+		for _, t := range f.terms {
+			diagonal = diagonal && (t.register != source || t.index == i)
+		}
+	}
+
+	step := Step{Op: MatVec, A: source.step, B: rows}
+	stride := columns
+	switch {
+	case diagonal:
+		step.Op, step.B, stride = Weigh, 0, 0
+	case rows == 1:
+		step.Op, step.B = Dot, 0
+	}
+
+	matrix := l.reserve((rows-1)*stride + columns)
+	for i, f := range forms {
+		for _, t := range f.terms {
+			if t.register == source {
+				matrix[i*stride+t.index] = l.quantise(t.weight)
+			}
+		}
+	}
+	return l.emit(step, matrix)
+}
+
+// storePrecisely is like store for a register that must stay within a small bound. Each rotation of
+// a sum leaves a node some room, which [Choices.Boost] shrinks together with the sum.
+func (l *lowering) storePrecisely(forms []form, scales []Scale, bound float64) []form {
+	if l.choices.Boost && aligned(forms) == nil {
+		large := slices.Clone(scales)
+		for i := range large {
+			large[i].Factor *= bound / boostGain
+		}
+		forms = l.store(forms, large)
+	}
+
+	forms = l.store(forms, scales)
+	if !(aligned(forms).magnitude() <= bound) {
+		l.fail("the range of this value is too narrow for its size, so rounding would hide it; subtract " +
+			"its usual value before Encrypt")
+	}
+	return forms
+}
+
+// gain returns the size of factors and of the results of series. With the least, their product is
+// still small enough for an output.
+func (l *lowering) gain() float64 { return max(float64(l.choices.Gain), 4) }

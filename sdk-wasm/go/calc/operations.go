@@ -1,0 +1,174 @@
+package calc
+
+import (
+	"math"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// Add returns v + other.
+func (v Value) Add(other any) Value { return v.binary(formula.Add, other) }
+
+// Sub returns v - other.
+func (v Value) Sub(other any) Value { return v.binary(formula.Sub, other) }
+
+// Neg returns -v.
+func (v Value) Neg() Value { return v.Mul(-1) }
+
+// Mul returns v * other.
+func (v Value) Mul(other any) Value {
+	if same, ok := other.(Value); ok && same == v {
+		return v.Square()
+	}
+	return v.binary(formula.Mul, other)
+}
+
+// Square returns v * v.
+func (v Value) Square() Value { return v.unary(formula.Square) }
+
+// Div returns v / other. The range of other must exclude 0. An encrypted divisor takes a series,
+// whose accuracy falls as the ratio of its largest to its smallest value grows.
+func (v Value) Div(other any) Value {
+	divisor := v.operand(other)
+	if divisor.use().Place != formula.Encrypted {
+		return v.binary(formula.Div, divisor)
+	}
+
+	reciprocal := v.operand(1).binary(formula.Div, divisor)
+	return v.Mul(reciprocal)
+}
+
+// Pow returns v to the power of exponent. v may be negative only if the exponent is a whole
+// constant. For 2 to the power of x, write b.Constant(2).Pow(x).
+func (v Value) Pow(exponent any) Value {
+	power := v.operand(exponent)
+	if power.use().Op == formula.Literal && power.isScalarConstant() && power.node.Values[0] == 2 {
+		return v.Square()
+	}
+
+	// A series has one argument, so the node needs a logarithm and a product for any other power.
+	onNode := v.use().Place == formula.Encrypted || power.node.Place == formula.Encrypted
+	if onNode && !v.isScalarConstant() && !power.isScalarConstant() {
+		return v.Log().Mul(power).Exp()
+	}
+	return v.binary(formula.Pow, power)
+}
+
+// Sqrt returns the square root. v must not be negative. On the node it is least accurate near 0.
+func (v Value) Sqrt() Value { return v.unary(formula.Sqrt) }
+
+// Exp returns e to the power of v.
+func (v Value) Exp() Value { return v.unary(formula.Exp) }
+
+// Log returns the natural logarithm. v must be above 0.
+func (v Value) Log() Value { return v.unary(formula.Log) }
+
+// Abs returns the absolute value.
+func (v Value) Abs() Value { return v.unary(formula.Abs) }
+
+// Sigmoid returns 1 / (1 + exp(-v)), the logistic function.
+func (v Value) Sigmoid() Value { return v.unary(formula.Sigmoid) }
+
+// Max returns the larger of v and other. On the node, it is accurate to about 1 % of the range of
+// their difference.
+func (v Value) Max(other any) Value { return v.binary(formula.Max, other) }
+
+// Min returns the smaller of v and other, with the accuracy of [Value.Max].
+func (v Value) Min(other any) Value { return v.binary(formula.Min, other) }
+
+// AtLeast returns 1 where v >= other, and 0 elsewhere. It is exact, and so cannot run on the node;
+// see [Value.Above]. For v > other, exchange the operands and the options of [If].
+func (v Value) AtLeast(other any) Value {
+	result := v.binary(formula.AtLeast, other)
+	if result.node.Place == formula.Encrypted {
+		formula.Fail("the node cannot compare exactly; compare before Encrypt or after Decrypt, or use " +
+			"the smooth step Above")
+	}
+	return result
+}
+
+// Above is a smooth comparison, which can run on the node. It is 0.5 where v equals other, and is
+// within 0.001 of 1 or 0 where v is above or below it by width or more. This curve is the
+// definition, so [Exact] computes it too. On the node, the width should be at least a tenth of the
+// range of the difference.
+func (v Value) Above(other any, width float64) Value {
+	if !(width > 0) || math.IsInf(width, 0) {
+		formula.Fail("the width is " + interval.Text(width) + "; give a number above 0, or use AtLeast")
+	}
+	return v.Sub(other).Div(width).unary(formula.Step)
+}
+
+// Round returns the nearest whole number, and rounds halves away from 0. It cannot run on the node.
+// After Decrypt, the result is exact unless the error reaches a half.
+func (v Value) Round() Value {
+	if v.use().Place == formula.Encrypted {
+		formula.Fail("the node cannot round; round before Encrypt or after Decrypt")
+	}
+	return v.unary(formula.Round)
+}
+
+// Map applies any function to each element. Prefer the named operations: the build can only sample
+// a function, and misses a spike that is narrower than 1/4,096 of the range. Unless Map comes
+// before Encrypt, every answer therefore says that its stated error is only sampled.
+func (v Value) Map(function func(float64) float64) Value {
+	if function == nil {
+		formula.Fail("the function is nil; pass one such as math.Sin")
+	}
+	return v.derive(&formula.Node{Op: formula.Map, Function: function})
+}
+
+// Sum returns the sum of the elements.
+func (v Value) Sum() Value {
+	if v.Len() == 1 {
+		return v
+	}
+	return combine(&formula.Node{Op: formula.Sum, Length: 1}, v)
+}
+
+// Mean returns the mean of the elements.
+func (v Value) Mean() Value { return v.Sum().Div(v.Len()) }
+
+// Dot returns the inner product of v and other, which must have the same length.
+func (v Value) Dot(other any) Value {
+	weights := v.operand(other)
+	if v.Len() != weights.Len() {
+		failLengths(v, weights, "give one weight for each element")
+	}
+	return v.Mul(weights).Sum()
+}
+
+// Largest returns the largest element. On the node, each halving of the length takes a series, so
+// beyond four elements, decrypt first.
+func (v Value) Largest() Value { return v.tournament(Value.Max) }
+
+// Smallest returns the smallest element, with the limit of [Value.Largest].
+func (v Value) Smallest() Value { return v.tournament(Value.Min) }
+
+// tournament halves a vector until one element is left. The middle one of an odd number plays in
+// both halves.
+func (v Value) tournament(winner func(Value, any) Value) Value {
+	for v.Len() > 1 {
+		half := (v.Len() + 1) / 2
+		v = winner(v.Slice(0, half), v.Slice(v.Len()-half, v.Len()))
+	}
+	return v
+}
+
+func (v Value) unary(op formula.Op) Value { return v.derive(&formula.Node{Op: op}) }
+
+func (v Value) binary(op formula.Op, argument any) Value {
+	other := v.operand(argument)
+	if v.Len() != other.Len() && v.Len() != 1 && other.Len() != 1 {
+		failLengths(v, other, "make them equal with Slice or Join, or use a single number")
+	}
+	return combine(&formula.Node{Op: op, Length: max(v.Len(), other.Len())}, v, other)
+}
+
+func (v Value) isScalarConstant() bool { return v.use().IsScalarConstant() }
+
+func failLengths(a, b Value, fix string) {
+	formula.Fail("the values have " + strconv.Itoa(a.Len()) + " and " + strconv.Itoa(b.Len()) +
+		" elements; " + fix)
+}
