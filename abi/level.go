@@ -16,6 +16,10 @@ func (m *Manifest) Level() int {
 		!m.plainNames() {
 		need = max(need, level.ExtendedManifests)
 	}
+	typed := func(f Field) bool { return f.Type == FieldArray || f.Type == FieldBoolean }
+	if slices.ContainsFunc(m.Request, typed) {
+		need = max(need, level.TypedRequests)
+	}
 	if m.IsLanguage() {
 		need = max(need, level.Language)
 	}

@@ -87,3 +87,28 @@ func TestForestNeedsSeal(t *testing.T) {
 		t.Errorf("a public manifest has level %d, and the error %v", m.Level(), m.Check())
 	}
 }
+
+func TestArraysAndBooleansNeedLevel8(t *testing.T) {
+	with := func(f abi.Field) func(*abi.Manifest) {
+		f.Name = "added"
+		return func(m *abi.Manifest) { m.Request[1] = f }
+	}
+
+	for _, f := range []abi.Field{
+		{Type: abi.FieldBoolean}, {Type: abi.FieldArray, Length: abi.FieldKeysMax, Optional: true},
+	} {
+		m := sampleManifest(t)
+		with(f)(m)
+		read, err := abi.ParseManifest(canonical(t, m))
+		if err != nil || read.Level() != 8 {
+			t.Errorf("%s: read %+v: %v", f.Type, read, err)
+		}
+	}
+
+	refuses(t, map[string]func(*abi.Manifest){
+		"length is 0":            with(abi.Field{Type: abi.FieldArray}),
+		"length is 4097":         with(abi.Field{Type: abi.FieldArray, Length: abi.FieldKeysMax + 1}),
+		"length is allowed only": with(abi.Field{Type: abi.FieldBoolean, Length: 1}),
+		"array, boolean":         with(abi.Field{Type: "bool"}),
+	})
+}

@@ -26,7 +26,7 @@ const (
 	NameBytesMax = 64
 	// FieldsMax bounds the fields of a request schema.
 	FieldsMax = 64
-	// FieldKeysMax bounds the keys of one numbers field.
+	// FieldKeysMax bounds the keys of one numbers field, and the elements of one array field.
 	FieldKeysMax = 4096
 	// EnumValuesMax bounds the values of an enum field.
 	EnumValuesMax = 64

@@ -214,6 +214,9 @@ func (m *Manifest) checkFieldType(at string, f Field) error {
 	if f.Type != FieldNumbers && (f.Keys != nil || f.KeysBy != "") {
 		return manifestError(at+".keys", "is allowed only for numbers fields")
 	}
+	if f.Type != FieldArray && f.Length != 0 {
+		return manifestError(at+".length", "is allowed only for array fields")
+	}
 	switch f.Type {
 	case FieldText:
 		if f.MaxBytes < 1 || f.MaxBytes > RequestBytesMax {
@@ -237,7 +240,8 @@ func (m *Manifest) checkFieldType(at string, f Field) error {
 	case FieldNumbers:
 		return m.checkSelected(at+".keys", f.KeysBy, f.Keys, FieldKeysMax)
 	default:
-		return manifestError(at+".type", "%.80q is not one of text, number, enum, numbers", f.Type)
+		return manifestError(at+".type", "%.80q is not one of text, number, enum, numbers, array, "+
+			"boolean", f.Type)
 	}
 	return nil
 }

@@ -54,6 +54,10 @@ func (b *Brain) notGiven(req *hostcall.Request) *NotGiven {
 			_, given := req.Text(f.Name)
 			count(f.Name, given)
 			continue
+		case f.Type == abi.FieldArray: // It is given or left out as a whole.
+			_, given := req.Number(f.Name, "0")
+			count(f.Name, given)
+			continue
 		case f.Type == abi.FieldNumbers:
 			selected, _ := req.Text(f.KeysBy)
 			keys = f.Keys[selected]

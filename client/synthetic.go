@@ -12,10 +12,13 @@ import (
 
 // longRequest returns a synthetic request with the given public arguments that roughly maximizes a
 // module's work: texts have their maximum length or hold a picture, and all numbers are present.
+// They lie within their ranges, because a module may decline any other before it does its work.
 func longRequest(
 	m *abi.Manifest, texts *about.Section, args abi.Args, text func(bytes int) string,
 ) ([]byte, error) {
-	return syntheticRequest(m, texts, args, text, func(string) float64 { return 1 })
+	inputs := texts.Words("", m).Inputs
+	number := func(name string) float64 { return numberWithin(inputs[name].Range) }
+	return syntheticRequest(m, texts, args, text, number)
 }
 
 // numberWithin returns the number in a range that is closest to 1.
@@ -54,6 +57,14 @@ func syntheticRequest(
 			}
 		case abi.FieldNumber:
 			doc[f.Name] = number(f.Name)
+		case abi.FieldArray:
+			elements := make([]float64, f.Length)
+			for i := range elements {
+				elements[i] = number(f.Name)
+			}
+			doc[f.Name] = elements
+		case abi.FieldBoolean:
+			doc[f.Name] = true
 		case abi.FieldNumbers:
 			by, _ := args.Get(f.KeysBy)
 			numbers := make(map[string]float64)

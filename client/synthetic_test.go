@@ -20,3 +20,19 @@ func TestSyntheticNumbersKeepTheirRanges(t *testing.T) {
 		t.Errorf("got %s, %v; want %s", got, err, want)
 	}
 }
+
+func TestCalibrationRequestKeepsItsRanges(t *testing.T) {
+	m := &abi.Manifest{Request: []abi.Field{
+		{Name: "age", Type: abi.FieldNumber},
+		{Name: "smoker", Type: abi.FieldBoolean},
+		{Name: "x", Type: abi.FieldArray, Length: 2},
+	}}
+	texts := &about.Section{Languages: map[string]about.Text{"en": {Inputs: map[string]about.Input{
+		"age": {Range: about.Range{Min: new(30.0)}}, "x": {Range: about.Range{Max: new(0.5)}},
+	}}}}
+
+	got, err := longRequest(m, texts, nil, commonWords)
+	if want := `{"age":30,"smoker":true,"x":[0.5,0.5]}`; err != nil || string(got) != want {
+		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}

@@ -118,7 +118,7 @@ type Input struct {
 	// Reference is a typical value, with which explanations compare a request's. It holds in every
 	// language.
 	Reference string `json:"reference,omitempty"`
-	// Range is that of a number, in Unit. It holds in every language.
+	// Range is that of a number, or of each element of an array, in Unit. It holds in every language.
 	Range
 }
 

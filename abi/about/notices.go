@@ -16,7 +16,8 @@ import (
 // Request gives access to the inputs of a request. Its methods return false for an input that the
 // request leaves out.
 type Request interface {
-	// Number returns a number field, whose key is "", or a key of a numbers field.
+	// Number returns a number field or a Boolean (1 or 0), whose key is "", a key of a numbers field,
+	// or an element of an array, whose key is its index.
 	Number(field, key string) (float64, bool)
 	// Text returns a text or enum field.
 	Text(field string) (string, bool)
@@ -43,6 +44,15 @@ func (s *Section) Notices(m *abi.Manifest, r Request) []string {
 			}
 			continue
 		}
+		if f.Type == abi.FieldArray {
+			// One notice stands for the array, because all its elements tend to be off together.
+			if _, given := r.Number(f.Name, "0"); !given {
+				missing = append(missing, f.Name)
+			} else if name, v, found := known[f.Name].firstOutside(f, r.Number); found {
+				notices = append(notices, known[f.Name].outsideNotice(name, v))
+			}
+			continue
+		}
 		for _, key := range keysOf(f, r) {
 			name := cmp.Or(key, f.Name)
 			in := known[name]
@@ -65,7 +75,7 @@ func (s *Section) Notices(m *abi.Manifest, r Request) []string {
 
 // keysOf returns the keys that a request can have in a field of numbers.
 func keysOf(f abi.Field, r Request) []string {
-	if f.Type == abi.FieldNumber {
+	if f.Type == abi.FieldNumber || f.Type == abi.FieldBoolean {
 		return []string{""}
 	}
 	selected, _ := r.Text(f.KeysBy)

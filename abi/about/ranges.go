@@ -77,7 +77,8 @@ func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
 // RangeError reports which number of a request is outside its range. It wraps [abi.ErrRequest].
 type RangeError struct {
-	// Field is the field's name, with the key of a numbers field as "field.key".
+	// Field is the field's name, with the key of a numbers field as "field.key" and the index of
+	// an array's element as "field[0]".
 	Field string
 	Value float64
 	// Unit is empty if the module does not say it.
@@ -117,7 +118,7 @@ func (e *RangeError) Converted() (unit string, v float64, ok bool) {
 func (e *RangeError) Unwrap() error { return abi.ErrRequest }
 
 // CheckNumbers refuses a request with a number that is outside its range, with a [*RangeError].
-// number returns the number of a field, and of a key of a numbers field, or false if there is none.
+// number is the method of a [Request] that has that name.
 // An advisory range refuses nothing, and a nil Section has no ranges.
 func (s *Section) CheckNumbers(
 	m *abi.Manifest, number func(field, key string) (float64, bool),
@@ -143,6 +144,11 @@ func (s *Section) CheckNumbers(
 				return err
 			}
 		}
+		if in := known[f.Name]; f.Type == abi.FieldArray && !in.Advisory {
+			if name, v, found := in.firstOutside(f, number); found {
+				return &RangeError{Field: name, Value: v, Unit: in.Unit, Range: in.Range}
+			}
+		}
 		for _, by := range slices.Sorted(maps.Keys(f.Keys)) {
 			for _, key := range f.Keys[by] {
 				if err := check(f.Name, key); err != nil {
@@ -152,6 +158,22 @@ func (s *Section) CheckNumbers(
 		}
 	}
 	return nil
+}
+
+// firstOutside returns the name and the value of an array's first element outside the range.
+func (r Range) firstOutside(
+	f abi.Field, number func(field, key string) (float64, bool),
+) (name string, v float64, found bool) {
+	if !r.limited() {
+		return "", 0, false
+	}
+
+	for i := range f.Length {
+		if v, given := number(f.Name, strconv.Itoa(i)); given && !r.Contains(v) {
+			return fmt.Sprintf("%s[%d]", f.Name, i), v, true
+		}
+	}
+	return "", 0, false
 }
 
 // tags returns the language tags in order of precedence: English, then the others alphabetically.

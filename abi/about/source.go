@@ -165,8 +165,31 @@ func (p *source) input(path string, known input) (Input, error) {
 		"reference":   p.string(&in.Reference, ProseBytesMax),
 		"categories":  p.categories(&in.Categories, known),
 	})
+	if err == nil && known.length > 0 {
+		return in, p.checkArray(path, in, known.length)
+	}
 	return in, cmp.Or(err, p.checkValue(path, "example", in.Example, in, known),
 		p.checkValue(path, "reference", in.Reference, in, known))
+}
+
+// checkArray refuses what cannot be said of an array. Its example is a whole array, and its
+// reference is the number with which each element is compared.
+func (p *source) checkArray(path string, in Input, length int) error {
+	if in.Missing != nil {
+		return p.errorf("%s: an array cannot have missing elements", path)
+	}
+
+	if in.Example != "" {
+		var elements []*float64
+		err := json.Unmarshal([]byte(in.Example), &elements)
+		refused := func(v *float64) bool { return v == nil || !in.Contains(*v) }
+		if err != nil || len(elements) != length || slices.ContainsFunc(elements, refused) {
+			return p.errorf(`%s: the example must be a quoted array such as "[0.5, 1]", with %d numbers `+
+				"that the input accepts", path, length)
+		}
+	}
+
+	return p.checkValue(path, "reference", in.Reference, in, input{number: true})
 }
 
 // checkValue refuses an example or a reference that the Brain would refuse.

@@ -35,8 +35,9 @@ func (p *source) number(path string, known input) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if !known.number {
-		return 0, p.errorf("%s: only a number input can have a range", path)
+	if !known.number && known.length == 0 {
+		return 0, p.errorf("%s: only a number input can have a range, or an array for "+
+			"its elements", path)
 	}
 	v, ok := token.(float64)
 	if !ok {

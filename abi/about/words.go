@@ -148,21 +148,27 @@ func ofManifest(m *abi.Manifest) Text {
 
 // input is what a manifest says of one input.
 type input struct {
-	// values are those of an enum.
+	// values are those of an enum or a Boolean.
 	values []string
 	// number tells that it takes a number, which may be a code.
 	number bool
 	// textBytes is how many bytes a text may have; 0 for all but texts.
 	textBytes int
+	// length is the number of elements of an array; 0 for all other inputs.
+	length int
 }
 
 // inputsOf returns what people fill in, by its names in the manifest.
 func inputsOf(m *abi.Manifest) map[string]input {
 	out := make(map[string]input)
 	for _, f := range m.Request {
-		out[f.Name] = input{
-			values: f.Values, number: f.Type == abi.FieldNumber, textBytes: f.MaxBytes,
+		in := input{
+			values: f.Values, number: f.Type == abi.FieldNumber, textBytes: f.MaxBytes, length: f.Length,
 		}
+		if f.Type == abi.FieldBoolean {
+			in.values = []string{"false", "true"}
+		}
+		out[f.Name] = in
 	}
 	for _, f := range m.Request {
 		for _, keys := range f.Keys {

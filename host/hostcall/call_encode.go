@@ -32,14 +32,22 @@ func callRequestNumber(c call) int64 {
 	if errno != abi.ErrnoNone {
 		return -int64(errno)
 	}
-	switch {
-	case f.Type == abi.FieldNumber && key == "":
-	case f.Type == abi.FieldNumbers && c.hasKey(f, key):
-	case f.Type == abi.FieldNumber, f.Type == abi.FieldNumbers:
-		return c.refuse(abi.ErrnoName, "field %q has no key %q", f.Name, key)
+
+	var known bool
+	switch f.Type {
+	case abi.FieldNumber, abi.FieldBoolean:
+		known = key == ""
+	case abi.FieldNumbers:
+		known = c.hasKey(f, key)
+	case abi.FieldArray:
+		_, known = elementIndex(key, f.Length)
 	default:
 		return c.refuse(abi.ErrnoType, "field %q is of type %s", f.Name, f.Type)
 	}
+	if !known {
+		return c.refuse(abi.ErrnoName, "field %q has no key %q", f.Name, key)
+	}
+
 	v, ok := c.encode.request.Number(f.Name, key)
 	if !ok {
 		return -int64(abi.ErrnoAbsent)

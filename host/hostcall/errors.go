@@ -39,8 +39,8 @@ func (e *DeclinedError) Unwrap() []error { return []error{abi.ErrRequest, ErrGue
 // RequestError reports which field of a request does not fit the schema, but never its content. It
 // wraps [abi.ErrRequest].
 type RequestError struct {
-	// Field is the field's name, with the key of a numbers field as "field.key"; empty if
-	// the document as a whole is meant.
+	// Field is the field's name, with the key of a numbers field as "field.key" and the index of
+	// an array's element as "field[0]"; empty if the document as a whole is meant.
 	Field string
 	// Problem describes the fault and the expected value.
 	Problem string

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -15,7 +16,8 @@ import (
 // safe for concurrent use.
 type Request struct {
 	texts   map[string]string        // text and enum fields
-	numbers map[string][]keyedNumber // sorted by key; number fields have the one key ""
+	numbers map[string][]keyedNumber // sorted by key; a number or a Boolean has the one key ""
+	arrays  map[string][]float64     // nil unless the request has an array
 	args    abi.Args
 }
 
@@ -74,14 +76,33 @@ func ParseRequest(m *abi.Manifest, doc []byte) (*Request, error) {
 	return r, nil
 }
 
-// Number returns a number of the request: that of a number field, whose key is "", or of a key of a
-// numbers field. It returns false for one that the request leaves out.
+// Number returns a number of the request: that of a number field or a Boolean (1 or 0), whose key
+// is "", of a key of a numbers field, or of an element of an array, whose key is its index. It
+// returns false for one that the request leaves out.
 func (r *Request) Number(field, key string) (float64, bool) {
+	if elements, ok := r.arrays[field]; ok {
+		i, ok := elementIndex(key, len(elements))
+		if !ok {
+			return 0, false
+		}
+		return elements[i], true
+	}
+
 	numbers := r.numbers[field]
 	if i, ok := slices.BinarySearchFunc(numbers, key, keyedNumber.compare); ok {
 		return numbers[i].value, true
 	}
 	return 0, false
+}
+
+// elementIndex returns the index that a key names in an array of that length. An index has only one
+// spelling, so "01" and "+1" name nothing.
+func elementIndex(key string, length int) (int, bool) {
+	i, err := strconv.ParseUint(key, 10, 16)
+	if err != nil || int(i) >= length || key[0] == '0' && key != "0" {
+		return 0, false
+	}
+	return int(i), true
 }
 
 // PublicArgs returns the public arguments of a request: its public fields and nothing else. They
@@ -169,7 +190,7 @@ func (r *Request) take(f abi.Field, v value) error {
 	}
 	want := map[abi.FieldType]valueKind{
 		abi.FieldText: kindText, abi.FieldEnum: kindText, abi.FieldNumber: kindNumber,
-		abi.FieldNumbers: kindNumbers,
+		abi.FieldNumbers: kindNumbers, abi.FieldArray: kindArray, abi.FieldBoolean: kindBoolean,
 	}[f.Type]
 	if v.kind != want {
 		return requestError(f.Name, "is %s; the schema requires %s", v.kind, want)
@@ -185,8 +206,10 @@ func (r *Request) take(f abi.Field, v value) error {
 			return requestError(f.Name, "is not one of %s", strings.Join(f.Values, ", "))
 		}
 		r.texts[f.Name] = strings.Clone(v.text)
-	case abi.FieldNumber:
+	case abi.FieldNumber, abi.FieldBoolean:
 		r.numbers[f.Name] = []keyedNumber{{value: v.number}}
+	case abi.FieldArray:
+		return r.takeArray(f, v)
 	case abi.FieldNumbers:
 		numbers := make([]keyedNumber, 0, len(v.numbers))
 		for _, key := range keysOf(f, r.args) {
@@ -201,6 +224,21 @@ func (r *Request) take(f abi.Field, v value) error {
 		slices.SortFunc(numbers, func(a, b keyedNumber) int { return a.compare(b.key) })
 		r.numbers[f.Name] = numbers
 	}
+	return nil
+}
+
+func (r *Request) takeArray(f abi.Field, v value) error {
+	if v.flaw != nil {
+		return v.flaw
+	}
+	if len(v.elements) != f.Length {
+		return requestError(f.Name, "has length %d; the schema requires %d", len(v.elements), f.Length)
+	}
+
+	if r.arrays == nil {
+		r.arrays = make(map[string][]float64)
+	}
+	r.arrays[f.Name] = slices.Clone(v.elements) // The copy has no spare capacity.
 	return nil
 }
 

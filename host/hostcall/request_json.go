@@ -3,6 +3,7 @@ package hostcall
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -15,13 +16,14 @@ const (
 	kindText
 	kindNumber
 	kindNumbers
-	kindOther
+	kindArray
+	kindBoolean
 )
 
 // String names the kind for error messages.
 func (k valueKind) String() string {
 	return [...]string{
-		"absent", "a string", "a number", "an object of numbers", "true, false, null or an array",
+		"absent", "a string", "a number", "an object of numbers", "an array", "true or false",
 	}[k]
 }
 
@@ -31,11 +33,15 @@ type value struct {
 	text    string
 	number  float64
 	numbers map[string]float64
+	// elements are those of an array. flaw reports the first one that is not a finite number, which
+	// matters only if the field takes an array at all.
+	elements []float64
+	flaw     error
 }
 
 // parser reads the one form that a request can have: an object whose members are strings,
-// numbers and objects of numbers. encoding/json alone would let a later member replace an
-// earlier one of the same name.
+// numbers, Booleans, and objects or arrays of numbers. encoding/json alone would let a later member
+// replace an earlier one of the same name.
 type parser struct{ dec ingest.Tokenizer }
 
 func parseObject(doc string) (map[string]value, error) {
@@ -106,12 +112,63 @@ func (p parser) member(name string) (value, error) {
 			return value{}, notFinite(name)
 		}
 		return value{kind: kindNumber, number: v}, nil
+	case bool:
+		if t {
+			return value{kind: kindBoolean, number: 1}, nil
+		}
+		return value{kind: kindBoolean}, nil
 	case json.Delim:
 		if t == '{' {
 			return p.object(name)
 		}
+		return p.array(name)
 	}
-	return value{}, requestError(name, "is %s, which is not a valid field type", kindOther)
+	return value{}, requestError(name, "is null, which is not a valid field type")
+}
+
+// array reads an array up to its closing bracket.
+func (p parser) array(name string) (value, error) {
+	v := value{kind: kindArray}
+	for depth := 1; ; {
+		t, err := p.dec.Token()
+		if err != nil {
+			return value{}, requestError(name, "is not JSON")
+		}
+
+		switch t {
+		case json.Delim('['), json.Delim('{'):
+			depth++
+		case json.Delim(']'), json.Delim('}'):
+			depth--
+		}
+		if depth == 0 {
+			return v, nil
+		}
+
+		if v.flaw == nil {
+			v.flaw = v.addElement(name, t)
+		}
+	}
+}
+
+// addElement appends a token to the elements of an array, unless it is not a finite number.
+func (v *value) addElement(name string, t json.Token) error {
+	number, isNumber := t.(json.Number)
+	if x, err := number.Float64(); isNumber && err == nil {
+		v.elements = append(v.elements, x)
+		return nil
+	}
+
+	at := fmt.Sprintf("%s[%d]", name, len(v.elements))
+	switch {
+	case isNumber:
+		return notFinite(at)
+	case t == nil:
+		return requestError(at, "is null, but every element needs a number")
+	case t == json.Delim('['):
+		return requestError(at, "is an array, not a number: flatten the outer array")
+	}
+	return requestError(at, "is not a number")
 }
 
 func (p parser) object(name string) (value, error) {

@@ -222,10 +222,11 @@ func FuzzParseRequest(f *testing.F) {
 	for _, doc := range []string{
 		`{"mode":"plain","note":"x","n":1.5,"f":{"a":1,"b":-2e-3}}`, `{"mode":{"a":1}}`, `x`, `{}`,
 		`{"note":"\ud800","mode":"other"}`,
+		`{"mode":"plain","note":"","x":[1,-2e3],"on":true}`, `{"x":[[1],{"a":[null]},1e999],"on":0}`,
 	} {
 		f.Add([]byte(doc))
 	}
-	m := w.Manifest()
+	m := typedManifest()
 	f.Fuzz(func(t *testing.T, doc []byte) {
 		req, err := hostcall.ParseRequest(m, doc)
 		if err != nil {

@@ -3,6 +3,7 @@ package reasons
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,7 +15,7 @@ import (
 
 // A Feature is an input whose value differs from its reference, or all occurrences of a word.
 type Feature struct {
-	// Input is a field, or a key of a field with several numbers.
+	// Input is a field, a key of a field with several numbers, or an element such as "x[0]".
 	Input, Word string
 	// Value and Reference are empty if the input is missing, and for a word.
 	Value, Reference string
@@ -60,6 +61,13 @@ func Split(m *abi.Manifest, inputs map[string]about.Input, request about.Request
 			r.addWords(f, text)
 		case f.Type == abi.FieldText || f.Type == abi.FieldEnum:
 			r.add(f, "", text, in.Reference)
+		case f.Type == abi.FieldBoolean:
+			if v, ok := request.Number(f.Name, ""); ok {
+				text = strconv.FormatBool(v != 0)
+			}
+			r.add(f, "", text, in.Reference)
+		case f.Type == abi.FieldArray:
+			r.addArray(f, request, in.Reference)
 		default:
 			keys := []string{""}
 			if selected, _ := request.Text(f.KeysBy); f.Type == abi.FieldNumbers {
@@ -84,6 +92,44 @@ func (r *Request) add(f abi.Field, key, value, reference string) {
 		r.Features = append(r.Features, Feature{cmp.Or(key, f.Name), "", value, reference})
 	}
 	r.inputs = append(r.inputs, input{f, key, false, []piece{p}})
+}
+
+// addArray makes a feature of each element that differs from the reference. Without a reference the
+// array is one feature, because a request can only leave it out as a whole.
+func (r *Request) addArray(f abi.Field, request about.Request, reference string) {
+	var elements []string
+	for i := range f.Length {
+		if v, ok := request.Number(f.Name, strconv.Itoa(i)); ok {
+			elements = append(elements, strconv.FormatFloat(v, 'f', -1, 64))
+		}
+	}
+
+	if elements == nil || reference == "" {
+		r.add(f, "", arrayOf(elements), arrayOf(slices.Repeat([]string{reference}, f.Length)))
+		return
+	}
+
+	in, separator := input{field: f}, "["
+	for i, value := range elements {
+		p := piece{value, reference, constant}
+		if value != reference {
+			p.feature = len(r.Features)
+			name := fmt.Sprintf("%s[%d]", f.Name, i)
+			r.Features = append(r.Features, Feature{name, "", value, reference})
+		}
+		in.pieces = append(in.pieces, piece{separator, "", constant}, p)
+		separator = ","
+	}
+	in.pieces = append(in.pieces, piece{"]", "", constant})
+	r.inputs = append(r.inputs, in)
+}
+
+// arrayOf writes elements as a JSON array. It returns "" if they are missing.
+func arrayOf(elements []string) string {
+	if len(elements) == 0 || elements[0] == "" {
+		return ""
+	}
+	return "[" + strings.Join(elements, ",") + "]"
 }
 
 func (r *Request) addWords(f abi.Field, text string) {
@@ -142,6 +188,8 @@ func (r *Request) Document(kept []bool) ([]byte, error) {
 			numbers[in.key] = json.Number(value)
 		case in.field.Type == abi.FieldNumber:
 			fields[name] = json.Number(value)
+		case in.field.Type == abi.FieldArray, in.field.Type == abi.FieldBoolean:
+			fields[name] = json.RawMessage(value)
 		default:
 			fields[name] = value
 		}

@@ -70,6 +70,10 @@ func describeField(f abi.Field, words map[string]about.Input) string {
 		if !keysHaveWords(f, words) {
 			text += " " + listKeys(f)
 		}
+	case abi.FieldArray:
+		text += fmt.Sprintf(" of %d numbers", f.Length)
+	case abi.FieldBoolean:
+		text += ", true or false"
 	case abi.FieldNumber:
 	}
 	if f.Optional {

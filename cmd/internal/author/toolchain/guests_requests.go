@@ -119,6 +119,14 @@ func (r *requestMaker) request(m *abi.Manifest, args abi.Args) map[string]any {
 			}
 		case abi.FieldNumber:
 			request[f.Name] = r.number(recipe.Value{Field: f.Name}, r.inputs[f.Name])
+		case abi.FieldArray:
+			elements := make([]float64, f.Length)
+			for i := range elements {
+				elements[i] = r.number(recipe.Value{Field: f.Name, Key: strconv.Itoa(i)}, r.inputs[f.Name])
+			}
+			request[f.Name] = elements
+		case abi.FieldBoolean:
+			request[f.Name] = r.below(2) == 1
 		case abi.FieldNumbers:
 			by, _ := args.Get(f.KeysBy)
 			numbers := map[string]float64{}

@@ -16,8 +16,8 @@ import (
 const sampleText = "a sample"
 
 // sampleForm selects the numbers of a synthetic request. They are all equal where their ranges
-// allow, and a numbers field gets only its first keys. If keys is 0, optional number fields are
-// omitted too.
+// allow, and a numbers field gets only its first keys. If keys is 0, optional numbers, arrays
+// and Booleans are omitted too.
 type sampleForm struct {
 	number float64
 	keys   int
@@ -46,6 +46,14 @@ func (s sampleForm) request(
 		case abi.FieldNumber:
 			if s.keys > 0 || !f.Optional {
 				request[f.Name] = s.within(inputs[f.Name])
+			}
+		case abi.FieldArray:
+			if s.keys > 0 || !f.Optional {
+				request[f.Name] = slices.Repeat([]float64{s.within(inputs[f.Name])}, f.Length)
+			}
+		case abi.FieldBoolean:
+			if s.keys > 0 || !f.Optional {
+				request[f.Name] = s.number > 0
 			}
 		case abi.FieldNumbers:
 			by, _ := args.Get(f.KeysBy)
