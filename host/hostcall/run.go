@@ -64,6 +64,8 @@ type decodeState struct {
 	answer   Answer
 	// lacksRequest fails the run, so that a guest that ignores the error gives no other answer.
 	lacksRequest bool
+	// errorRun is set if each result ends with its radius, and the answer holds errors.
+	errorRun bool
 }
 
 // NewEncode starts the run of encode for a request that was parsed with the manifest of the module.
@@ -243,13 +245,15 @@ func (r *Run) Program() (*fhe.Program, error) {
 	return p, nil
 }
 
-// Answer returns the answer that decode produced.
+// Answer returns the answer that decode produced. After [Run.SetRadii], its numbers are errors, and
+// its label is empty if it is open.
 func (r *Run) Answer() (Answer, error) {
 	if err := r.Err(); err != nil {
 		return Answer{}, err
 	}
 	answer := r.manifest.Answer
-	if !r.decode.labelled && (answer.Labels != nil || answer.MaxBytes > 0) {
+	needsLabel := (answer.Labels != nil || answer.MaxBytes > 0) && !r.decode.errorRun
+	if needsLabel && !r.decode.labelled {
 		return Answer{}, fmt.Errorf("%w: decode: no label was set", ErrGuest)
 	}
 	for _, name := range answer.Numbers {
@@ -257,6 +261,9 @@ func (r *Run) Answer() (Answer, error) {
 			return Answer{}, fmt.Errorf("%w: decode: %q is in the manifest's answer.numbers but was not set",
 				ErrGuest, name)
 		}
+	}
+	if err := r.checkErrors(); err != nil {
+		return Answer{}, err
 	}
 	return r.decode.answer, nil
 }

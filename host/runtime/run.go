@@ -86,6 +86,27 @@ func (m *Module) RunDecode(
 	if err != nil {
 		return hostcall.Answer{}, m.failed(abi.PhaseDecode, "", err)
 	}
+	return m.decode(ctx, run)
+}
+
+// RunErrors makes an error run of decode, for a manifest with answer.errors. Each number of its
+// result is the largest change of that number of the answer while every element of an output moves
+// within the output's radius. The label is empty if it could change. If the run fails, the answer
+// has no known bound.
+func (m *Module) RunErrors(
+	ctx context.Context, args abi.Args, results map[string][]float64, radii map[string]float64,
+) (hostcall.Answer, error) {
+	run, err := hostcall.NewDecode(m.admitted.Digest, m.admitted.Manifest, args, results)
+	if err == nil {
+		err = run.SetRadii(radii)
+	}
+	if err != nil {
+		return hostcall.Answer{}, m.failed(abi.PhaseDecode, "", err)
+	}
+	return m.decode(ctx, run)
+}
+
+func (m *Module) decode(ctx context.Context, run *hostcall.Run) (hostcall.Answer, error) {
 	run.SetRequest(m.request)
 	if err := m.run(ctx, run, abi.ExportDecode); err != nil {
 		return hostcall.Answer{}, err

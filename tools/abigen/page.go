@@ -67,6 +67,22 @@ Members do not check that estimate against the Plan.
 - A function returns ` + "`phase`" + ` if it is called from an entry point that it does not list. Every
   function returns ` + "`limit`" + ` once the run has made %[9]d host calls.
 
+## The error run
+
+If the manifest has ` + "`answer.errors`" + `, the client also calls ` + "`decode`" + ` to learn how far the
+answer can be off. Other Brains never get such a run. It differs from an ordinary run as follows:
+
+- ` + "`result`" + ` returns the output vector followed by one more element, the *radius*. Every
+  element of that output may be off by at most that much. The module recognises the run by this length.
+- For each number of the answer, the module passes its error to ` + "`answer_number`" + `. That is a
+  bound on the distance between the number that an ordinary run gives for these outputs, and the
+  number that it gives for any outputs within the radii.
+- The module sets the label only if it is the same for all outputs within the radii. Otherwise it
+  sets none, which is allowed only in this run, and the client marks the label as open.
+- If the run fails or an error is negative, the answer has no known bound.
+
+The module can read the request as in an ordinary run. A radius may be zero.
+
 ## Gas
 
 A run is charged gas for its operators and its host calls. One unit is roughly the time of
