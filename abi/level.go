@@ -31,6 +31,9 @@ func (m *Manifest) Level() int {
 	if m.StatesErrors() {
 		need = max(need, level.StatedErrors)
 	}
+	if m.StatesErrors() && !m.IsSealed() || m.Answer.Errors != "" {
+		need = max(need, level.PublicErrors)
+	}
 	return need
 }
 

@@ -59,6 +59,49 @@ func TestRerunNeedsLevel5(t *testing.T) {
 	})
 }
 
+func TestStatedErrorsNeedLevel8(t *testing.T) {
+	for name, change := range map[string]func(*abi.Manifest){
+		"error_ppm": func(m *abi.Manifest) { m.Outputs[0].ErrorPPM = 1 },
+		"bounded":   func(m *abi.Manifest) { m.Answer.Errors = abi.ErrorsBounded },
+		"sampled":   func(m *abi.Manifest) { m.Answer.Errors = abi.ErrorsSampled },
+	} {
+		m := sampleManifest(t)
+		change(m)
+		read, err := abi.ParseManifest(canonical(t, m))
+		if err != nil || read.Level() != 8 {
+			t.Errorf("%s: level %d, error %v", name, m.Level(), err)
+		}
+	}
+
+	sealed := sampleManifest(t)
+	sealed.Model.Sealed = &abi.Sealed{AnswerBits: 12}
+	sealed.Answer.Errors = abi.ErrorsBounded
+	if got := sealed.Level(); got != 8 {
+		t.Errorf("a sealed Brain with answer.errors has level %d", got)
+	}
+}
+
+func TestInvalidAnswerErrors(t *testing.T) {
+	for want, change := range map[string]func(*abi.Manifest){
+		"not one of bounded, sampled": func(m *abi.Manifest) { m.Answer.Errors = "exact" },
+		"answers a text": func(m *abi.Manifest) {
+			m.Task, m.Answer = abi.TaskText, abi.Answer{MaxBytes: 9, Errors: abi.ErrorsBounded}
+		},
+		"language Brain": func(m *abi.Manifest) {
+			*m = *chatManifest()
+			m.Answer.Errors = abi.ErrorsBounded
+		},
+	} {
+		m := sampleManifest(t)
+		change(m)
+		err := m.Check()
+		if err == nil || !strings.Contains(err.Error(), "answer.errors") ||
+			!strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestFunctionLevel(t *testing.T) {
 	for name, want := range map[string]int{
 		"chebyshev": 0, "fd_write": 0, "pool": 5, "curves": 5, "bound": 6, "diagonals": 6, "forest": 7,

@@ -41,7 +41,26 @@ func (m *Manifest) checkAnswer() error {
 				a.Numbers[i])
 		}
 	}
+	if err := m.checkAnswerErrors(); err != nil {
+		return err
+	}
 	return m.checkAnswerLabels()
+}
+
+// checkAnswerErrors refuses a stated error for answers that have no measure of distance.
+func (m *Manifest) checkAnswerErrors() error {
+	switch kind := m.Answer.Errors; {
+	case kind == "":
+		return nil
+	case kind != ErrorsBounded && kind != ErrorsSampled:
+		return manifestError("answer.errors", "%.80q is not one of %s, %s", kind, ErrorsBounded,
+			ErrorsSampled)
+	case m.IsLanguage():
+		return manifestError("answer.errors", "is not allowed for a language Brain")
+	case m.Task == TaskText || m.Answer.MaxBytes > 0:
+		return manifestError("answer.errors", "is not allowed for a Brain that answers a text")
+	}
+	return nil
 }
 
 // answerMember reports whether an answer document has a member of that name that is no number.

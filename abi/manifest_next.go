@@ -4,13 +4,13 @@ package abi
 
 // next has a field that a later release could add. Tests of how a cluster gets there build with it.
 type next struct {
-	// Next stands for what only members of level 8 know.
+	// Next stands for what only members of level 9 know.
 	Next string `json:"next,omitempty"`
 }
 
 func (n next) level() int {
 	if n.Next != "" {
-		return 8
+		return 9
 	}
 	return 0
 }

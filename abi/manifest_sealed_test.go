@@ -15,12 +15,9 @@ func TestSealedManifest(t *testing.T) {
 		"is 17, outside":  func(m *abi.Manifest) { m.Model.Sealed.AnswerBits = 17 },
 		"32 random bytes": func(m *abi.Manifest) { m.Model.Bytes-- },
 		"error_ppm":       func(m *abi.Manifest) { m.Outputs[0].ErrorPPM = -1 },
-		"up to 1000000":   func(m *abi.Manifest) { m.Outputs[0].ErrorPPM = 1000001 },
-		"needs model.sealed": func(m *abi.Manifest) {
-			m.Outputs[0].ErrorPPM, m.Model.Sealed = 1, nil
-		},
-		"public fields": func(m *abi.Manifest) { m.Request[0].Public = true },
-		"loss_bits":     func(m *abi.Manifest) { m.LossBits, m.Inputs[0].Calibration = 8, "w" },
+		"0 to 1000000":    func(m *abi.Manifest) { m.Outputs[0].ErrorPPM = 1000001 },
+		"public fields":   func(m *abi.Manifest) { m.Request[0].Public = true },
+		"loss_bits":       func(m *abi.Manifest) { m.LossBits, m.Inputs[0].Calibration = 8, "w" },
 		"language Brain": func(m *abi.Manifest) {
 			*m = *chatManifest()
 			m.Model.Sealed = &abi.Sealed{AnswerBits: 12}

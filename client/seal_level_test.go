@@ -12,8 +12,11 @@ import (
 func TestOldClusterIsNamedWithBothFixes(t *testing.T) {
 	t.Parallel()
 	for flag, m := range map[string]*abi.Manifest{
-		"--grid 1024":      {Params: abi.ParamsForest},
-		"--outside refuse": {Outputs: []abi.Output{{ErrorPPM: 1}}},
+		"--grid 1024": {Params: abi.ParamsForest},
+		"--outside refuse": {
+			Model:   &abi.Model{Sealed: new(abi.Sealed)},
+			Outputs: []abi.Output{{ErrorPPM: 1}},
+		},
 	} {
 		err := checkSealedLevel(m, level.Forests-1)
 		if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), flag) ||
@@ -23,5 +26,19 @@ func TestOldClusterIsNamedWithBothFixes(t *testing.T) {
 		if err := checkSealedLevel(m, level.Forests); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+func TestOldClusterNeedsUpgradeForErrorRuns(t *testing.T) {
+	t.Parallel()
+	m := &abi.Manifest{
+		Model:   &abi.Model{Sealed: new(abi.Sealed)},
+		Outputs: []abi.Output{{ErrorPPM: 1}},
+		Answer:  abi.Answer{Errors: abi.ErrorsBounded},
+	}
+
+	err := checkSealedLevel(m, level.PublicErrors-1)
+	if !errors.Is(err, ErrRefused) || !strings.HasSuffix(err.Error(), "`cerberus cluster upgrade`") {
+		t.Errorf("got %v, want the upgrade as the only fix", err)
 	}
 }

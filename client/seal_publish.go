@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -175,9 +176,11 @@ func checkSealedLevel(m *abi.Manifest, has int) error {
 		return nil
 	}
 	fix := "upgrade all nodes and run `cerberus cluster upgrade`"
-	if m.Params == abi.ParamsForest {
+	switch {
+	case m.Level() > level.Forests: // No import needs such a level.
+	case m.Params == abi.ParamsForest:
 		fix += ", or import the model again with --grid 1024, which makes its answers approximate"
-	} else if m.StatesErrors() {
+	case m.StatesErrors():
 		fix += ", or import the model again with --outside refuse, which refuses unusual rows"
 	}
 	return fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: %s", ErrRefused, has,
