@@ -126,7 +126,7 @@ func parseDocument(m *abi.Manifest, text string) (map[string]value, error) {
 	if name, ok := plainTextField(m); ok && !meansJSON(m, text) {
 		return map[string]value{name: {kind: kindText, text: strings.TrimSuffix(text, "\n")}}, nil
 	}
-	return parseObject(text)
+	return parseObject(m, text)
 }
 
 // quotes are the characters that people, shells and word processors put in the place of a quote.
@@ -228,9 +228,6 @@ func (r *Request) take(f abi.Field, v value) error {
 }
 
 func (r *Request) takeArray(f abi.Field, v value) error {
-	if v.flaw != nil {
-		return v.flaw
-	}
 	if len(v.elements) != f.Length {
 		return requestError(f.Name, "has length %d; the schema requires %d", len(v.elements), f.Length)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -29,27 +30,27 @@ func (k valueKind) String() string {
 
 // value is one member of a request document.
 type value struct {
-	kind    valueKind
-	text    string
-	number  float64
-	numbers map[string]float64
-	// elements are those of an array. flaw reports the first one that is not a finite number, which
-	// matters only if the field takes an array at all.
+	kind     valueKind
+	text     string
+	number   float64
+	numbers  map[string]float64
 	elements []float64
-	flaw     error
 }
 
 // parser reads the one form that a request can have: an object whose members are strings,
 // numbers, Booleans, and objects or arrays of numbers. encoding/json alone would let a later member
 // replace an earlier one of the same name.
-type parser struct{ dec ingest.Tokenizer }
+type parser struct {
+	dec      ingest.Tokenizer
+	manifest *abi.Manifest
+}
 
-func parseObject(doc string) (map[string]value, error) {
+func parseObject(m *abi.Manifest, doc string) (map[string]value, error) {
 	dec, valid := ingest.NewTokenizer(doc)
 	if !valid {
 		return nil, syntaxError(doc)
 	}
-	p := parser{dec}
+	p := parser{dec, m}
 	if t, err := dec.Token(); err != nil || t != json.Delim('{') {
 		return nil, requestError("", "is not a JSON object")
 	}
@@ -126,40 +127,35 @@ func (p parser) member(name string) (value, error) {
 	return value{}, requestError(name, "is null, which is not a valid field type")
 }
 
-// array reads an array up to its closing bracket.
+// array reads the elements of an array, and its closing bracket.
 func (p parser) array(name string) (value, error) {
+	if f, _ := p.manifest.Field(name); f.Type != abi.FieldArray {
+		return value{}, requestError(name, "is an array, but the schema has no array of that name; its "+
+			"fields are %s", fieldNames(p.manifest))
+	}
+
 	v := value{kind: kindArray}
-	for depth := 1; ; {
+	for {
 		t, err := p.dec.Token()
 		if err != nil {
 			return value{}, requestError(name, "is not JSON")
 		}
-
-		switch t {
-		case json.Delim('['), json.Delim('{'):
-			depth++
-		case json.Delim(']'), json.Delim('}'):
-			depth--
-		}
-		if depth == 0 {
+		if t == json.Delim(']') {
 			return v, nil
 		}
 
-		if v.flaw == nil {
-			v.flaw = v.addElement(name, t)
+		number, _ := t.(json.Number)
+		x, err := number.Float64()
+		if err != nil {
+			return value{}, elementError(fmt.Sprintf("%s[%d]", name, len(v.elements)), t)
 		}
+		v.elements = append(v.elements, x)
 	}
 }
 
-// addElement appends a token to the elements of an array, unless it is not a finite number.
-func (v *value) addElement(name string, t json.Token) error {
-	number, isNumber := t.(json.Number)
-	if x, err := number.Float64(); isNumber && err == nil {
-		v.elements = append(v.elements, x)
-		return nil
-	}
-
-	at := fmt.Sprintf("%s[%d]", name, len(v.elements))
+// elementError returns the error for an element of an array that is not a finite number.
+func elementError(at string, t json.Token) error {
+	_, isNumber := t.(json.Number)
 	switch {
 	case isNumber:
 		return notFinite(at)
