@@ -61,7 +61,7 @@ func InputKinds() []string {
 		ingest.CodeNumber, ingest.CodeDecimal, ingest.CodeBlank, ingest.CodeUnclear,
 		rows.CodeNearColumn, rows.CodeMissingColumn, rows.CodeDuplicateColumn, rows.CodeUnknownColumn,
 		rows.CodeUnknownField, rows.CodeChoice, rows.CodeExtraCells, rows.CodeTotal,
-		rows.CodeAttachment, rows.CodeSystemLine,
+		rows.CodeAttachment, rows.CodeSystemLine, rows.CodeArray, rows.CodeElements,
 	}
 }
 

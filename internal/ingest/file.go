@@ -13,8 +13,8 @@ const namesShown = 20
 type File struct {
 	// Encoding is the legacy encoding that the file was read in, as [Decode] returns it.
 	Encoding string
-	// SkipsArray, if not nil, selects the arrays in JSON rows that are left out instead of refused.
-	SkipsArray func(name string) bool
+	// Arrays apply to rows in JSON.
+	Arrays ArrayRules
 
 	text string
 	book *workbook
@@ -84,7 +84,7 @@ func (f *File) Sheets() (names []string) {
 func (f *File) Table(example string, known func(name string) bool) (*Table, error) {
 	switch {
 	case f.IsJSON():
-		return readObjects(f.text, f.SkipsArray)
+		return f.Arrays.ReadObjects(f.text)
 	case f.book == nil:
 		return ReadTable(f.text, example, known)
 	}

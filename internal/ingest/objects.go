@@ -33,6 +33,17 @@ type Member struct {
 	Kind  MemberKind
 	// Cell has the member's position, and the value of a scalar.
 	Cell Cell
+	// Array is the JSON of a value that is an array, and empty for any other.
+	Array string
+}
+
+// WithArrayKept returns an array as a scalar, whose opaque cell has the array's JSON as its text.
+// It returns any other member as it is.
+func (m Member) WithArrayKept() Member {
+	if m.Array != "" {
+		m.Kind, m.Cell.Text = MemberScalar, m.Array
+	}
+	return m
 }
 
 // MemberKind is the type of a member's value.
@@ -146,7 +157,7 @@ func (r *walker) object(parent Member) error {
 		switch {
 		case m.Kind == MemberObject && descend:
 			err = r.object(m)
-		case m.Kind == MemberObject, m.Kind == MemberCompound:
+		case m.Kind != MemberScalar && m.Kind != MemberNull && m.Array == "":
 			err = r.skip()
 		}
 		if err != nil {
@@ -157,7 +168,7 @@ func (r *walker) object(parent Member) error {
 	return err
 }
 
-// member reads a key, and the first token of its value.
+// member reads a key, and its value up to the first token of an object.
 func (r *walker) member(parent Member) (Member, error) {
 	token, err := r.token()
 	if err != nil {
@@ -196,8 +207,15 @@ func (r *walker) member(parent Member) (Member, error) {
 			m.Kind = MemberObject
 		}
 		m.Cell.Kind = CellOpaque
+		begin := r.decoder.InputOffset() - 1 // More may advance the offset.
 		if r.decoder.More() {
 			m.Cell.Text = "an array or an object"
+		}
+		if v == '[' {
+			if err := r.skip(); err != nil {
+				return Member{}, err
+			}
+			m.Array = r.text[begin:r.decoder.InputOffset()]
 		}
 	}
 
@@ -227,11 +245,20 @@ func (r *walker) skip() error {
 
 // ReadObjects reads the rows of [WalkObjects] as a table. Each member is a column, and one of an
 // object inside has its name after a point, as in "features.age".
-func ReadObjects(text string) (*Table, error) { return readObjects(text, nil) }
+func ReadObjects(text string) (*Table, error) { return ArrayRules{}.ReadObjects(text) }
 
-func readObjects(text string, skipsArray func(name string) bool) (*Table, error) {
+// ArrayRules say what becomes of the arrays in JSON rows. The zero value refuses them all.
+type ArrayRules struct {
+	// Skips, if not nil, selects the arrays that are left out.
+	Skips func(name string) bool
+	// Keeps makes a cell of each other array, as [Member.WithArrayKept] does.
+	Keeps bool
+}
+
+// ReadObjects is like the function [ReadObjects], but applies the rules.
+func (rules ArrayRules) ReadObjects(text string) (*Table, error) {
 	b := NewObjectTable()
-	b.skipsArray = skipsArray
+	b.arrays = rules
 	if err := WalkObjects(text, b); err != nil {
 		return nil, err
 	}
@@ -250,8 +277,7 @@ type ObjectTable struct {
 	nested       map[int][]string // see [Table.Objects]
 	nulls        map[int][]string // see [Table.Nulls]
 	nullCount    int
-	// skipsArray is [File.SkipsArray].
-	skipsArray func(name string) bool
+	arrays       ArrayRules
 }
 
 // NewObjectTable returns a table without rows.
@@ -269,7 +295,7 @@ func (b *ObjectTable) Row(begin Cell) error {
 	return nil
 }
 
-// Member implements [RowVisitor]. It refuses arrays and duplicate keys.
+// Member implements [RowVisitor]. It refuses duplicate keys, and by default arrays.
 func (b *ObjectTable) Member(m Member) (descend bool, err error) {
 	row := len(b.rows) - 1
 	switch m.Kind {
@@ -281,8 +307,11 @@ func (b *ObjectTable) Member(m Member) (descend bool, err error) {
 	case MemberObject:
 		b.nested[row] = append(b.nested[row], m.Name)
 	case MemberCompound:
-		if b.skipsArray != nil && b.skipsArray(m.Name) {
+		if b.arrays.Skips != nil && b.arrays.Skips(m.Name) {
 			break
+		}
+		if b.arrays.Keeps && m.Array != "" {
+			return b.Member(m.WithArrayKept())
 		}
 		err = m.Cell.Errorf("%.80q: a row may contain only strings and numbers, not arrays or objects "+
 			"more than %d deep: remove the key, or give each value its own", m.Name, depthMax-1)
@@ -369,7 +398,7 @@ func (r *Rows) readJSONLines(p *pieces, text string, columns []Cell) {
 				return nil, err
 			}
 			if line, text, _ = strings.Cut(text, "\n"); strings.TrimSpace(line) != "" {
-				o.skipsArray = r.SkipsArray
+				o.arrays = r.Arrays
 				row, err = o.line(line, number)
 				number++
 				r.Columns, r.Nested, r.Null = o.names, o.nested[0], o.nulls[0]

@@ -20,8 +20,8 @@ type Rows struct {
 	JSONLines bool
 	// Nested and Null have the names of the last row's members that are objects, and that are null.
 	Nested, Null []string
-	// SkipsArray is that of [File].
-	SkipsArray func(name string) bool
+	// Arrays apply to JSON Lines.
+	Arrays ArrayRules
 	// Encoding is the legacy encoding of the rows read so far, as [Decode] returns it.
 	Encoding string
 

@@ -28,7 +28,7 @@ const (
 	CellDate             // the text is a date or a time
 	CellError            // the text is an error such as #DIV/0!
 	CellFormula          // the text is a formula whose result was not saved
-	CellOpaque           // the text only displays a value that JSON cannot hold; see [OpaqueKey]
+	CellOpaque           // the text only displays a value, or is an array; see [OpaqueKey]
 )
 
 // Cell is a cell of a table, and where it begins.

@@ -52,7 +52,7 @@ func (r *reader) usualDecimal() ingest.Decimal {
 // number reports whether a place takes a number.
 func (r *reader) number(p place) bool {
 	f, _ := r.manifest.Field(p.field)
-	return f.Type == abi.FieldNumber || f.Type == abi.FieldNumbers
+	return f.Type == abi.FieldNumber || f.Type == abi.FieldNumbers || r.isElement(p)
 }
 
 // answersNumbers reports whether the right answers are numbers.
@@ -150,14 +150,14 @@ func (r *reader) request(source sourceRow) ([]byte, []string, error) {
 	}
 	for i, c := range cells {
 		to, ok := r.places[i]
-		if c.Kind == ingest.CellOpaque {
+		if r.cannotTake(to, c) {
 			name := r.table.Columns[i].Text
 			f, _ := r.manifest.Field(name)
 			if ok || f.Type == abi.FieldNumbers && !ingest.HasColumn(name, r.options.Ignore) {
-				return nil, nil, notScalar(c, name)
+				return nil, nil, r.wrongShape(to, c, name)
 			}
 		}
-		if !ok {
+		if !ok || r.isElement(to) {
 			continue
 		}
 		if to == (place{}) {
@@ -177,6 +177,9 @@ func (r *reader) request(source sourceRow) ([]byte, []string, error) {
 			d.set(to, v)
 		}
 	}
+	if err := r.addElements(d, cells); err != nil {
+		return nil, nil, err
+	}
 	request, err := d.marshal()
 	return request, r.notices(source, d), err
 }
@@ -192,7 +195,16 @@ func (r *reader) takesScalar(name string) bool {
 		slices.Contains(slices.Collect(maps.Values(r.options.Columns)), name)
 }
 
-func notScalar(c ingest.Cell, name string) error {
+// cannotTake reports whether a cell is opaque, unless it is an array for a place that takes one.
+func (r *reader) cannotTake(to place, c ingest.Cell) bool {
+	return c.Kind == ingest.CellOpaque && (!r.isArray(to) || !strings.HasPrefix(c.Text, "["))
+}
+
+// wrongShape returns the error for an object, an array or an opaque value that a place cannot take.
+func (r *reader) wrongShape(to place, c ingest.Cell, name string) error {
+	if r.isArray(to) {
+		return arrayError(c, to.field, fmt.Sprintf("%.80s: the value is not an array of numbers", name))
+	}
 	return ingest.Coded(ingest.CodeErrorCell, c.Errorf("%.80s: the value is neither a string nor a "+
 		"finite number: convert it, or pass null if it is missing", name), "field", name)
 }
@@ -222,7 +234,7 @@ func inCell(c ingest.Cell, field string, err error) error {
 // cell reads a cell as what its place takes; there is false if nothing is in it.
 func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 	f, _ := r.manifest.Field(to.field)
-	if r.number(to) && ingest.Missing(c.Text) {
+	if (r.number(to) || r.isArray(to)) && ingest.Missing(c.Text) {
 		return nil, false, nil
 	}
 	if err := unusable(c, to.String()); err != nil {
@@ -256,19 +268,29 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 			return nil, false, notAChoice(c, f.Name, f.Values)
 		}
 		return v, true, nil
+	case abi.FieldBoolean:
+		return r.boolean(f, c)
+	case abi.FieldArray:
+		v, err = r.array(f, c)
+		return v, err == nil, err
 	case abi.FieldNumber, abi.FieldNumbers:
 	}
-	v, err = r.numberFor(to.String(), c)
+	v, err = r.numberFor(to, c)
 	return v, err == nil, err
 }
 
 // numberFor reads a cell as the number of an input.
-func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
-	unit := func(t about.Text) string { return t.Inputs[name].Unit }
+func (r *reader) numberFor(to place, c ingest.Cell) (any, error) {
+	name, input := to.String(), to.String()
+	if r.isElement(to) {
+		input = to.field
+	}
+
+	unit := func(t about.Text) string { return t.Inputs[input].Unit }
 	if text, ok := strings.CutSuffix(c.Shown(), "%"); ok && slices.Contains(said(r.texts, unit), "%") {
 		c.Text = text
-	} else if c.Kind == ingest.CellPercent && !slices.Contains(r.fractions, name) {
-		r.fractions = append(r.fractions, name)
+	} else if c.Kind == ingest.CellPercent && !slices.Contains(r.fractions, input) {
+		r.fractions = append(r.fractions, input)
 	}
 	if c.Exact {
 		return json.Number(c.Text), nil
@@ -354,9 +376,18 @@ func (r *reader) decimalOf(c ingest.Cell) ingest.Decimal {
 
 // value returns the value of an enum that a cell means.
 func (r *reader) value(f abi.Field, c ingest.Cell) (string, bool, error) {
-	return r.category(c, f.Values, func(value string) []string {
+	value, ok, err := r.category(c, f.Values, r.namesOfValues(f))
+	if !ok && err == nil {
+		value, ok = yesOrNo(c.Text, f.Values)
+	}
+	return value, ok, err
+}
+
+// namesOfValues returns a function that lists the display names of a field's value.
+func (r *reader) namesOfValues(f abi.Field) func(value string) []string {
+	return func(value string) []string {
 		return said(r.texts, func(t about.Text) string { return t.Inputs[f.Name].Values[value] })
-	})
+	}
 }
 
 // code returns the number that people have a name for.

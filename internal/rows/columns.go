@@ -20,6 +20,8 @@ const (
 	CodeUnknownColumn   = "unknown_column"   // name, columns
 	CodeUnknownField    = "unknown_field"    // field
 	CodeChoice          = "choice"           // field, choices
+	CodeElements        = "array_columns"    // field
+	CodeArray           = "array"            // field
 	CodeTotal           = "total"
 	CodeExtraCells      = "extra_cells"
 )
@@ -39,6 +41,9 @@ func (r *reader) mapping() error {
 		i := slices.Index(r.columnNames(), name)
 		if i < 0 {
 			i = slices.IndexFunc(r.columnNames(), func(s string) bool { return ingest.SameColumn(s, name) })
+		}
+		if i < 0 && r.isArray(to) && r.mapElements(to.field, name) {
+			continue
 		}
 		if i < 0 {
 			all := ingest.List(r.columnNames())
@@ -119,7 +124,7 @@ func (r *reader) sortColumns() (err error) {
 		case ingest.HasColumn(c.Text, o.Ignore),
 			strings.TrimSpace(c.Text) == "" && r.withoutData(i):
 			r.ignored = append(r.ignored, c.Text)
-		case !known || taken && r.assigned(to):
+		case !known || (taken || r.names.arrays[to.field]) && r.assigned(to):
 			r.ignored, r.kept = append(r.ignored, c.Text), append(r.kept, i)
 		case !taken:
 			r.places[i] = to
@@ -133,7 +138,7 @@ func (r *reader) sortColumns() (err error) {
 // assigned reports whether [Options.Columns] names a column for a place.
 func (r *reader) assigned(to place) bool {
 	for field := range r.options.Columns {
-		if p, _ := r.names.find(field); p == to {
+		if p, _ := r.names.find(field); p == to || r.isArray(p) && p.field == to.field {
 			return true
 		}
 	}
@@ -237,6 +242,9 @@ func (r *reader) open() []string {
 	have := make(map[place]bool)
 	for _, p := range r.places {
 		have[p] = true
+		if r.isElement(p) {
+			have[place{field: p.field}] = true
+		}
 	}
 	if have[place{}] {
 		return nil
@@ -285,7 +293,10 @@ func (r *reader) missing() error {
 		}
 		what := map[abi.FieldType]string{
 			abi.FieldText: "with texts", abi.FieldNumber: "with numbers",
-			abi.FieldEnum: "with " + strings.Join(f.Values, " or "),
+			abi.FieldEnum:    "with " + strings.Join(f.Values, " or "),
+			abi.FieldBoolean: "with true or false",
+			abi.FieldArray: fmt.Sprintf("with arrays of %d numbers, or columns %s to %s", f.Length,
+				elementPlace(f.Name, 0), elementPlace(f.Name, f.Length-1)),
 		}[f.Type]
 		name, field := f.Name, f.Name
 		if f.Type == abi.FieldNumbers {

@@ -12,6 +12,8 @@
 //
 // A category matches in any case, and as the same number or Boolean in another spelling.
 //
+// An array is one cell, or a column for each element. A Boolean can be any of its usual spellings.
+//
 // [Values] and [Loosen] read NAME=VALUE pairs and JSON requests by the same rules as cells.
 //
 // [ReadKeys] reads the keys with which a sealed list is asked, from a table or from lines.

@@ -69,7 +69,8 @@ func (r *reader) isFrame(text []byte) bool {
 		if !isArray(v) && (json.Unmarshal(v, &inner) != nil || inner == nil) {
 			return false
 		}
-		byColumn = byColumn || r.takesScalar(name) && len(members) > 1
+		to, _ := r.names.find(name)
+		byColumn = byColumn || r.takesScalar(name) && !r.isArray(to) && len(members) > 1
 		byRow = byRow && slices.ContainsFunc(slices.Collect(maps.Keys(inner)), r.takesScalar)
 	}
 	return byColumn || byRow

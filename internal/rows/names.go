@@ -13,8 +13,8 @@ import (
 // whole is the name of a column that has whole requests.
 const whole = "request"
 
-// place is where the cells of a column go: a field, a key of a field, or, if there is no field, the
-// whole request.
+// place is where the cells of a column go: a field, a key of a field, an element of an array (see
+// [elementPlace]), or, if there is no field, the whole request.
 type place struct{ field, key string }
 
 // String returns the name of the place, as it can stand above a column.
@@ -33,11 +33,14 @@ type names struct {
 	exact, alike map[string]place
 	// unclear are names that several places would have if case and marks do not count.
 	unclear map[string]bool
+	// arrays has the names of the fields that are arrays.
+	arrays map[string]bool
 }
 
 func newNames(m *abi.Manifest, texts *about.Section) *names {
 	n := &names{
 		exact: make(map[string]place), alike: make(map[string]place), unclear: make(map[string]bool),
+		arrays: make(map[string]bool),
 	}
 	if _, taken := m.Field(whole); !taken {
 		n.add(whole, place{})
@@ -45,6 +48,9 @@ func newNames(m *abi.Manifest, texts *about.Section) *names {
 	for _, f := range m.Request {
 		if f.Type != abi.FieldNumbers {
 			n.add(f.Name, place{field: f.Name})
+		}
+		if f.Type == abi.FieldArray {
+			n.arrays[f.Name] = true
 		}
 	}
 	for _, f := range m.Request {
@@ -87,6 +93,22 @@ func (n *names) add(name string, to place) {
 // find returns the place that a name means.
 func (n *names) find(name string) (place, bool) {
 	name = strings.TrimPrefix(strings.TrimSpace(name), whole+".")
+	p, ok := n.findInput(name)
+	if _, exact := n.exact[name]; exact || len(n.arrays) == 0 {
+		return p, ok
+	}
+
+	// Beside an array x and an input x1, X1 means the input and x_1 the element.
+	if numbered, is := splitNumber(name); is && (numbered.marked || !ok) {
+		if array, known := n.findInput(numbered.stem); known && array.key == "" && n.arrays[array.field] {
+			return elementPlace(array.field, numbered.number), true
+		}
+	}
+	return p, ok
+}
+
+// findInput is like find, but knows no elements of arrays.
+func (n *names) findInput(name string) (place, bool) {
 	if p, ok := n.exact[name]; ok {
 		return p, true
 	}

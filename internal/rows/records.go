@@ -74,6 +74,9 @@ func (b *records) Member(m ingest.Member) (descend bool, err error) {
 		}
 	}
 
+	if len(b.reader.names.arrays) > 0 {
+		m = m.WithArrayKept()
+	}
 	if m.Kind == ingest.MemberNull {
 		if _, err := b.table.Member(m); err != nil {
 			return false, err

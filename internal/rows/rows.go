@@ -3,7 +3,6 @@ package rows
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -118,6 +117,9 @@ func (r *reader) describe() (*List, error) {
 	if err := r.sortColumns(); err != nil {
 		return nil, err
 	}
+	if err := r.orderElements(); err != nil {
+		return nil, err
+	}
 	if err := r.checkColumns(); err != nil {
 		return nil, err
 	}
@@ -151,7 +153,8 @@ func (r *reader) checkedRow(source sourceRow, last bool) Row {
 	cells, objects := source.cells, source.objects
 	row := r.row(source)
 	if k := slices.IndexFunc(objects, r.takesScalar); k >= 0 {
-		row.Request, row.Err = nil, notScalar(cells[0], objects[k])
+		to, _ := r.inputOf(objects[k])
+		row.Request, row.Err = nil, r.wrongShape(to, cells[0], objects[k])
 	}
 	if r.conversations && row.Err == nil {
 		row.Err = r.unscored(cells)
@@ -177,7 +180,9 @@ type reader struct {
 	table    *ingest.Table
 	// places has where a column's cells go, by its index.
 	places map[int]place
-	label  int // the index of the column with the right answers, -1 if there is none
+	// elements has the indices of an array's columns in order, if each element has one.
+	elements map[string][]int
+	label    int // the index of the column with the right answers, -1 if there is none
 	// original is that of the column with another model's.
 	original int
 	ignored  []string
@@ -224,7 +229,7 @@ func (r *reader) load(raw []byte) (err error) {
 	if r.file, err = ingest.Open(raw, r.options.Encoding, r.options.Sheet); err != nil {
 		return err
 	}
-	r.keyed, r.file.SkipsArray = r.file.IsJSON(), r.skipsArray
+	r.keyed, r.file.Arrays = r.file.IsJSON(), r.arrayRules()
 	if r.options.Records {
 		return r.loadRecords(r.file.Text())
 	}
@@ -245,8 +250,14 @@ func (r *reader) load(raw []byte) (err error) {
 	return err
 }
 
-// skipsArray reports whether the options leave out a key whose array would refuse the table.
-func (r *reader) skipsArray(name string) bool { return r.ignores(name) && !r.takesScalar(name) }
+// arrayRules skips the arrays that the options leave out. The others refuse the table, unless the
+// Brain takes an array: any of them may be meant for it.
+func (r *reader) arrayRules() ingest.ArrayRules {
+	return ingest.ArrayRules{
+		Skips: func(name string) bool { return r.ignores(name) && !r.takesScalar(name) },
+		Keeps: HasArrays(r.manifest),
+	}
+}
 
 // hasRows reports whether load has read n rows, even if an error followed them.
 func (r *reader) hasRows(n int) bool { return r.table != nil && len(r.table.Rows) >= n }
@@ -254,8 +265,12 @@ func (r *reader) hasRows(n int) bool { return r.table != nil && len(r.table.Rows
 // known reports whether a cell can be the name of a column.
 func (r *reader) known(name string) bool {
 	_, ok := r.names.find(name)
-	for column := range maps.Values(r.options.Columns) {
+	for field, column := range r.options.Columns {
 		ok = ok || ingest.SameColumn(name, column) && name != ""
+		if IsElementColumn(name, column) {
+			to, _ := r.names.find(field)
+			ok = ok || r.isArray(to)
+		}
 	}
 	return ok || ingest.SameColumn(name, r.options.Label)
 }

@@ -81,7 +81,7 @@ func (s *Stream) open() (*ingest.Rows, io.Closer, error) {
 	if err != nil {
 		return nil, nil, errors.Join(err, file.Close())
 	}
-	in.SkipsArray = r.skipsArray
+	in.Arrays = r.arrayRules()
 	return in, file, nil
 }
 

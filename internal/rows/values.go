@@ -34,6 +34,9 @@ func Values(pairs []string, m *abi.Manifest, texts *about.Section, o Options) ([
 		}
 		r.places[i] = to
 	}
+	if err := r.orderElements(); err != nil {
+		return nil, err
+	}
 	if err := r.findDecimal(); err != nil {
 		return nil, err
 	}
@@ -72,7 +75,7 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 		return nil, errNotOneObject
 	}
 	r := newReader(m, texts, Options{})
-	r.table, err = ingest.ReadObjects(text)
+	r.table, err = r.arrayRules().ReadObjects(text)
 	if err != nil || len(r.table.Rows) != 1 {
 		if d := make(document); r.addMissingNumbers(d, text) && len(d) > 0 {
 			return d.marshal()
@@ -85,25 +88,49 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 			r.places[i] = to
 		}
 	}
+	if err := r.orderElements(); err != nil {
+		return nil, err
+	}
 	if err := r.findDecimal(); err != nil {
 		return nil, err
 	}
+
+	d, err := r.looseDocument(r.table.Rows[0])
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(m.Request, d.lacksNumbers) {
+		r.addMissingNumbers(d, text)
+	}
+	return d.marshal()
+}
+
+// looseDocument returns the members of a request in their places.
+func (r *reader) looseDocument(cells []ingest.Cell) (document, error) {
 	d, sources := make(document), make(map[place]int)
-	for i, c := range r.table.Rows[0] {
-		if c.Kind == ingest.CellOpaque {
-			return nil, errNotOneObject
-		}
+	for i, c := range cells {
+		to, known := r.places[i]
+
 		var v any = c.Text
-		if c.Exact {
+		switch {
+		case c.Kind == ingest.CellOpaque && !strings.HasPrefix(c.Text, "["):
+			return nil, errNotOneObject
+		case r.isElement(to):
+			continue
+		case c.Kind == ingest.CellOpaque:
+			v = json.RawMessage(c.Text)
+		case c.Exact:
 			v = json.Number(c.Text)
 		}
-		to, known := r.places[i]
+
 		if !known {
-			to = unknownPlace(m, r.table.Columns[i].Text)
-		} else if read, there, err := r.cell(to, c); err == nil && !there {
-			continue
-		} else if err == nil {
-			v = read
+			to = unknownPlace(r.manifest, r.table.Columns[i].Text)
+		} else if !r.cannotTake(to, c) {
+			if read, there, err := r.cell(to, c); err == nil && !there {
+				continue
+			} else if err == nil {
+				v = read
+			}
 		}
 		if first, twice := sources[to]; twice && known {
 			return nil, r.duplicate(first, i, to)
@@ -113,10 +140,7 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 		}
 		sources[to] = i
 	}
-	if slices.ContainsFunc(m.Request, d.lacksNumbers) {
-		r.addMissingNumbers(d, text)
-	}
-	return d.marshal()
+	return d, r.addElements(d, cells)
 }
 
 func (d document) lacksNumbers(f abi.Field) bool {

@@ -1,0 +1,57 @@
+package rows
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// boolean reads the cell of a Boolean. It returns false for there if the value is missing.
+func (r *reader) boolean(f abi.Field, c ingest.Cell) (v any, there bool, err error) {
+	if truth, ok := booleanOf(c.Text); ok {
+		return truth, true, nil
+	}
+
+	if value, ok := match(c.Text, []string{"false", "true"}, r.namesOfValues(f)); ok {
+		return value == "true", true, nil
+	}
+
+	if ingest.Missing(c.Text) {
+		return nil, false, nil
+	}
+	return nil, false, notAChoice(c, f.Name, []string{"true", "false", "yes", "no", "1", "0"})
+}
+
+// booleanOf reads a Boolean as people, spreadsheets and databases write it. pandas writes 1.0 and
+// 0.0 in a column of integers that has gaps.
+func booleanOf(text string) (truth, ok bool) {
+	switch strings.ToLower(strings.TrimSpace(text)) {
+	case "yes", "y", "t", "1", "1.0", "1,0":
+		return true, true
+	case "no", "n", "f", "0", "0.0", "0,0":
+		return false, true
+	}
+
+	v, ok := ingest.Truth(text)
+	return v == 1, ok
+}
+
+// yesOrNo returns the value that true or false means in an enum of only "no" and "yes". A number
+// means neither, because questionnaires code the two in several ways.
+func yesOrNo(text string, values []string) (string, bool) {
+	index := func(word string) int {
+		return slices.IndexFunc(values, func(v string) bool { return strings.EqualFold(v, word) })
+	}
+	no, yes := index("no"), index("yes")
+
+	truth, ok := ingest.Truth(text)
+	switch {
+	case !ok || len(values) != 2 || no < 0 || yes < 0:
+		return "", false
+	case truth == 1:
+		return values[yes], true
+	}
+	return values[no], true
+}
