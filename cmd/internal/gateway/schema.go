@@ -30,6 +30,10 @@ type Schema struct {
 	Minimum   *float64 `json:"minimum,omitempty"`
 	Maximum   *float64 `json:"maximum,omitempty"`
 
+	Items    *Schema `json:"items,omitempty"`
+	MinItems int     `json:"minItems,omitempty"`
+	MaxItems int     `json:"maxItems,omitempty"`
+
 	Properties           map[string]*Schema `json:"properties,omitempty"`
 	PropertyNames        *Schema            `json:"propertyNames,omitempty"`
 	Required             []string           `json:"required,omitempty"`
@@ -84,6 +88,11 @@ func fieldSchema(f abi.Field, words about.Words) *Schema {
 				s.Properties[key] = numberSchema(key, words.Inputs[key])
 			}
 		}
+	case abi.FieldArray:
+		element := numberSchema(f.Name, about.Input{Label: f.Name, Unit: in.Unit, Range: in.Range})
+		s = &Schema{Type: "array", Items: element, MinItems: f.Length, MaxItems: f.Length}
+	case abi.FieldBoolean:
+		s.Type = "boolean"
 	case abi.FieldEnum:
 		s.Enum = f.Values
 		if f.Public {

@@ -31,7 +31,7 @@ func askList(
 	}
 
 	if r.Parquet {
-		r, err = input.LoadParquet(ctx, r)
+		r, err = input.LoadParquet(ctx, r, false)
 	} else {
 		r, err = r.Load()
 	}

@@ -16,6 +16,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/rows"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
@@ -55,14 +56,14 @@ func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 	body, readErr := io.ReadAll(io.LimitReader(r.Body, bodyBytesMax+1))
 	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // An invalid one is unknown.
 	table := map[string]func() (input, error){
-		"application/json": func() (input, error) { return records(body, m.Columns) },
+		"application/json": func() (input, error) { return records(body, m.Columns, m.onlyArray()) },
 		"text/csv": func() (input, error) {
-			rows, err := csvRecords(body)
-			return input{rows: rows}, err
+			objects, err := csvRecords(body)
+			return input{rows: objects}, err
 		},
 		"application/vnd.apache.parquet": func() (input, error) {
-			rows, err := parquetRecords(r.Context(), body)
-			return input{rows: rows}, err
+			objects, err := parquetRecords(r.Context(), body, rows.HasArrays(m.brain.Manifest()))
+			return input{rows: objects}, err
 		},
 	}[kind]
 	switch {

@@ -38,8 +38,9 @@ type frame struct {
 }
 
 // records converts a request in any of MLflow's JSON formats to one object for each row. columns
-// are those of the model.
-func records(body []byte, columns []string) (in input, _ error) {
+// are those of the model. array, if not empty, is the field that takes all values of a row without
+// names.
+func records(body []byte, columns []string, array string) (in input, _ error) {
 	request, err := parseBody(body)
 	if err != nil {
 		return in, err
@@ -83,6 +84,9 @@ func records(body []byte, columns []string) (in input, _ error) {
 			"have the same length", format)
 	}
 
+	if array != "" && f.Columns == nil {
+		f.gather(array)
+	}
 	named := func(column string) bool { return !position.MatchString(column) }
 	in.rows, err = f.records(!slices.ContainsFunc(columns, named))
 	return in, err
@@ -197,6 +201,15 @@ func (f *frame) transpose(object []byte) error {
 		}
 	}
 	return err
+}
+
+// gather turns the values of each row into one array, in a column with that name.
+func (f *frame) gather(name string) {
+	f.Columns = []json.RawMessage{quote(name)}
+	for i, row := range f.Data {
+		array, _ := json.Marshal(row) //nolint:errchkjson // The values were decoded from JSON.
+		f.Data[i] = []json.RawMessage{array}
+	}
 }
 
 // records returns the rows as objects. Only a model that was trained on an array takes columns

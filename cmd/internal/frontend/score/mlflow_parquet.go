@@ -12,15 +12,17 @@ import (
 )
 
 // parquetRecords returns the rows of a Parquet file as JSON objects, up to one more than a call may
-// have. The first has a member for every column.
-func parquetRecords(ctx context.Context, file []byte) (rows []json.RawMessage, _ error) {
+// have. The first has a member for every column. Lists of numbers are read only if lists is set.
+func parquetRecords(
+	ctx context.Context, file []byte, lists bool,
+) (rows []json.RawMessage, _ error) {
 	source, done, err := tableinput.Spool(bytes.NewReader(file), "the body")
 	defer done()
 	if err != nil {
 		return nil, err
 	}
 
-	source, err = tableinput.LoadParquet(ctx, source)
+	source, err = tableinput.LoadParquet(ctx, source, lists)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}

@@ -38,7 +38,7 @@ func TestRecords(t *testing.T) {
 	all := inputs()
 	all[`{"inputs":{"`+strings.Repeat("a", 1<<20)+`":[`+strings.Repeat("1,", 40)+`1]}}`] = ""
 	for body, want := range all {
-		got, err := records([]byte(body), []string{"x0"})
+		got, err := records([]byte(body), []string{"x0"}, "")
 		if fmt.Sprintf("%s", got.rows) != "["+want+"]" || (err != nil) != (want == "") {
 			t.Errorf("%.80s: got %.80s, %v, want %s", body, got.rows, err, want)
 		}
@@ -47,7 +47,7 @@ func TestRecords(t *testing.T) {
 		string(got[0]) != `{"NA":null,"b":"Na"}` {
 		t.Errorf("CSV: got %s, %v", got, err)
 	}
-	if got, err := records([]byte(`{"inputs":[[1,2]]}`), []string{"x0", "age"}); err == nil {
+	if got, err := records([]byte(`{"inputs":[[1,2]]}`), []string{"x0", "age"}, ""); err == nil {
 		t.Errorf("named columns were read by position: %s", got.rows)
 	}
 }
@@ -58,7 +58,7 @@ func FuzzRecords(f *testing.F) {
 	}
 	f.Add([]byte("\ufeff,a\n,\"\n\"\n"))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		got, _ := records(body, nil)
+		got, _ := records(body, nil, "")
 		more, _ := csvRecords(body)
 		for _, row := range append(got.rows, more...) {
 			if !json.Valid(row) {
@@ -158,4 +158,12 @@ func TestInvocations(t *testing.T) {
 			"Authorization", "bearer key", "Content-Encoding", "UTF-8")
 	}
 	r.wantPaid(3)
+}
+
+func TestRowsWithoutNamesFeedAnOnlyArray(t *testing.T) {
+	got, err := records([]byte(`{"inputs":[[0.5, 2],[NaN, 4]]}`), []string{"x"}, "x")
+	if err != nil || len(got.rows) != 2 || string(got.rows[0]) != `{"x":[0.5,2]}` ||
+		string(got.rows[1]) != `{"x":[null,4]}` {
+		t.Errorf("got %s, %v", got.rows, err)
+	}
 }

@@ -125,7 +125,18 @@ func objectsOf(req *scorev1.ScoreRequest) ([]json.RawMessage, error) {
 func (m *model) takesNumber(column string, renamed map[string]string) bool {
 	return slices.ContainsFunc(m.Columns, func(input string) bool {
 		f, own := m.brain.Manifest().Field(input)
+		if f.Type == abi.FieldArray {
+			return rows.IsElementColumn(column, cmp.Or(renamed[input], input))
+		}
 		return (!own || f.Type == abi.FieldNumber) &&
 			ingest.SameColumn(cmp.Or(renamed[input], input), column)
 	})
+}
+
+// onlyArray returns the name of the model's field if that is its only one and an array, or else "".
+func (m *model) onlyArray() string {
+	if fields := m.brain.Manifest().Request; len(fields) == 1 && fields[0].Type == abi.FieldArray {
+		return fields[0].Name
+	}
+	return ""
 }

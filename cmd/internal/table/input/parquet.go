@@ -63,6 +63,10 @@ func (t *Table) openParquet(
 	source := client.RowSource{Columns: []string{}, Count: file.Rows}
 	var indices []int
 	for i, c := range file.Columns {
+		if c.List && rows.HasArrays(brain.Manifest()) {
+			c.Kind = parquet.Text // A list is copied to the result as its JSON.
+		}
+
 		needed := !slices.Contains(header.Ignored, header.Columns[i]) || slices.Contains(kept, i)
 		if rows.HasKeySets(brain.Manifest()) && c.Kind != parquet.Unsupported && !c.Range {
 			needed = needed || !ingest.HasColumn(c.Name, o.Rows.Ignore) // The rows decide.
@@ -160,8 +164,9 @@ func verifyParquet(ctx context.Context, file *parquet.File, columns []int, name,
 	return err
 }
 
-// LoadParquet returns the flat columns of a Parquet file as JSON Lines in memory.
-func LoadParquet(ctx context.Context, r Source) (Source, error) {
+// LoadParquet returns the flat columns of a Parquet file as JSON Lines in memory. With lists, it
+// also returns the columns that are lists of numbers.
+func LoadParquet(ctx context.Context, r Source, lists bool) (Source, error) {
 	file, err := OpenParquet(ctx, r)
 	if err != nil {
 		return r, err
@@ -169,7 +174,8 @@ func LoadParquet(ctx context.Context, r Source) (Source, error) {
 
 	var flat []int
 	for i, c := range file.Columns {
-		if c.Kind != parquet.Unsupported && (!c.InPath || r.size == 0) && !c.Range {
+		readable := c.Kind != parquet.Unsupported || lists && c.List
+		if readable && (!c.InPath || r.size == 0) && !c.Range {
 			flat = append(flat, i)
 		}
 	}

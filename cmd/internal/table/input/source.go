@@ -238,7 +238,7 @@ func LoadFile(ctx context.Context, name string) ([]byte, error) {
 	r, done, err := OpenFile(name)
 	defer done()
 	if err == nil && r.Parquet {
-		r, err = LoadParquet(ctx, r)
+		r, err = LoadParquet(ctx, r, false)
 	} else if err == nil {
 		r, err = r.Decompress(ctx)
 	}

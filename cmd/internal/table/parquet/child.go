@@ -208,7 +208,8 @@ func (r *reader) readFile(d *dataset, indices []int, p *part, f *pq.File) error 
 		for _, c := range stored {
 			c.pages, c.page, c.values = group.ColumnChunks()[c.column.Index()].Pages(), nil, nil
 			chunk := &f.Metadata().RowGroups[g].Columns[c.column.Index()].MetaData
-			c.onlyNulls = chunk.Statistics.NullCount == group.NumRows()
+			c.onlyNulls = chunk.Statistics.NullCount == group.NumRows() && c.list == nil
+			c.ended = false
 		}
 		var err error
 		if r.verifies {
@@ -236,10 +237,8 @@ func (r *reader) verifyGroup(m *meta.FileMetaData, g int, columns []*cursor) (er
 	}
 	for row := int64(0); row < group.NumRows && err == nil; row++ {
 		for i := 0; i < len(columns) && err == nil; i++ {
-			var v pq.Value
-			if v, err = columns[i].next(r.out); err == nil {
-				columns[i].summary.add(v)
-			} else if strings.Contains(err.Error(), "first value out of range") {
+			err = r.summarizeRow(columns[i])
+			if err != nil && strings.Contains(err.Error(), "first value out of range") {
 				columns[i].summary.leap = math.MaxUint32 // DuckDB has widened an unsigned number too.
 			}
 		}
@@ -290,6 +289,9 @@ func (r *reader) appendMember(line []byte, c *cursor) (_ []byte, err error) {
 	if c.column != nil {
 		if v, err = c.next(r.out); err != nil {
 			return nil, err
+		}
+		if c.list != nil {
+			return r.appendList(line, c, v)
 		}
 	} else if x := c.index; x != nil {
 		c.constant = strconv.AppendInt(c.constant[:0], x.Start+(r.row.Load()-1)*x.Step, 10)

@@ -13,7 +13,7 @@ import (
 // batchRows is the number of values that are taken from a page at once.
 const batchRows = 256
 
-// A cursor reads the values of a flat column in one file, with one page in memory.
+// A cursor reads the values of a flat column or a list in one file, with one page in memory.
 type cursor struct {
 	name string
 	// key is the name as that of a JSON member, with its colon.
@@ -22,6 +22,9 @@ type cursor struct {
 	column   *pq.Column
 	constant []byte
 	format   format
+	// list is nil for a flat column. ended reports that the row group has no further elements.
+	list  *numberList
+	ended bool
 	// index, if not nil, supplies the constant of each row.
 	index *rangeIndex
 	// isText reports that the bytes of a value are its text.
@@ -47,8 +50,12 @@ func newCursor(d *dataset, i int, p *part, f *pq.File) *cursor {
 		c.column = own[i]
 	}
 	if c.column != nil {
-		_, isDecimal := logicalType(c.column).(*meta.DecimalType)
 		_, c.format = formatOf(c.column)
+		if c.list = numberListOf(c.column); c.list != nil {
+			c.column = c.list.element
+			_, c.format = leafFormat(c.column)
+		}
+		_, isDecimal := logicalType(c.column).(*meta.DecimalType)
 		c.isText = c.column.Type().Kind() == pq.ByteArray && !isDecimal
 	} else if value, ok := p.Values[name]; ok {
 		c.constant = keyValue(value, d.Keys[indexOf(d.Keys, name)].Kind)

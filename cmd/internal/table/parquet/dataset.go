@@ -154,6 +154,8 @@ func merge(columns []Column, c Column) []Column {
 		return append(columns, c)
 	}
 	columns[i].Range = columns[i].Range && c.Range
+	columns[i].List = (columns[i].List || columns[i].Kind == null) && (c.List || c.Kind == null) &&
+		(columns[i].List || c.List)
 	if columns[i].Kind == null {
 		columns[i].Type = c.Type
 	} else if c.Kind != null && c.Type != columns[i].Type {

@@ -1,5 +1,5 @@
-// Package parquet reads the flat columns of a Parquet file, or of a directory of them, as JSON
-// Lines, and writes flat tables.
+// Package parquet reads the flat columns and the lists of numbers of a Parquet file, or of a
+// directory of them, as JSON Lines, and writes flat tables.
 //
 // # Caveats
 //
@@ -54,6 +54,9 @@ type Column struct {
 	Type Type   `json:"type,omitzero"`
 	// Range reports that the column is a range index of pandas, which only the metadata holds.
 	Range bool `json:"range,omitempty"`
+	// List reports that the values are lists of numbers. They can be read, as arrays, although their
+	// kind is [Unsupported].
+	List bool `json:"list,omitempty"`
 	// Members are the names of the columns inside a nested one.
 	Members []string `json:"members,omitempty"`
 	// InPath reports that the values are in the names of directories, as NAME=VALUE.

@@ -277,3 +277,60 @@ func FuzzKey(f *testing.F) {
 		}
 	})
 }
+
+// TestListsOfNumbers reads lists across pages and row groups, beside one that is not of numbers.
+func TestListsOfNumbers(t *testing.T) {
+	const text, null = "text", -1
+	schema := pq.NewSchema("t", pq.Group{
+		"texts": pq.List(pq.String()), "x": pq.Optional(pq.List(pq.Optional(pq.Leaf(pq.DoubleType)))),
+	})
+	long := make([]float64, 3*batchRows)
+	lists := [][]float64{{0.5, 2}, nil, {}, {1, null}, long, {null}, {3}}
+
+	path := filepath.Join(t.TempDir(), "a.parquet")
+	file, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = file.Close() }()
+
+	w := pq.NewWriter(file, schema, pq.MaxRowsPerRowGroup(4), pq.PageBufferSize(64))
+	for _, list := range lists {
+		row := pq.Row{pq.ValueOf(text).Level(0, 1, 0)}
+		for i, v := range list {
+			value := pq.ValueOf(v).Level(min(i, 1), 3, 1)
+			if v == null {
+				value = pq.NullValue().Level(min(i, 1), 2, 1)
+			}
+			row = append(row, value)
+		}
+		if list == nil {
+			row = append(row, pq.NullValue().Level(0, 0, 1))
+		} else if len(list) == 0 {
+			row = append(row, pq.NullValue().Level(0, 1, 1))
+		}
+		if _, err := w.WriteRows([]pq.Row{row}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	f, err := Open(t.Context(), file, []string{os.Args[0], childArgument})
+	if err != nil || f.Columns[0].List || !f.Columns[1].List {
+		t.Fatalf("%+v, %v", f, err)
+	}
+	if err := f.Verify(t.Context(), []int{1}, f.Rows); err != nil {
+		t.Fatal(err)
+	}
+
+	got, err := f.output(t.Context(), nil, []int{1})
+	want := strings.Join([]string{
+		`{"x":[0.5,2.0]}`, `{}`, `{"x":[]}`, `{"x":[1.0,null]}`,
+		`{"x":[0.0` + strings.Repeat(",0.0", len(long)-1) + `]}`, `{"x":[null]}`, `{"x":[3.0]}`, "",
+	}, "\n")
+	if err != nil || string(got) != want {
+		t.Errorf("got %s, %v", got, err)
+	}
+}

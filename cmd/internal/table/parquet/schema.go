@@ -61,7 +61,9 @@ func (f *File) addPart(own []Column, name, first string) {
 func columnsOf(d *dataset, p *part, f *pq.File) (columns []Column) {
 	for _, c := range f.Root().Columns() {
 		kind, _ := formatOf(c)
-		columns = append(columns, Column{Name: c.Name(), Kind: kind, Members: members(c)})
+		columns = append(columns, Column{
+			Name: c.Name(), Kind: kind, Members: members(c), List: numberListOf(c) != nil,
+		})
 		if kind != Unsupported {
 			columns[len(columns)-1].Type = typeOf(c)
 		}

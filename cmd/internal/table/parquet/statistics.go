@@ -22,6 +22,9 @@ type summary struct {
 	// compare is nil if the recorded bounds cannot be used.
 	compare func(a, b pq.Value) int
 
+	// inList reports that the values are elements of lists, whose nulls writers count differently.
+	inList bool
+
 	nulls     int64
 	low, high pq.Value
 	// last is the latest 32-bit integer, and leap the largest distance between two that are adjacent.
@@ -32,7 +35,7 @@ type summary struct {
 // newSummary returns an empty summary. ordered reports that the file defines the order of its
 // bounds. The deprecated fields min and max are not used, since writers disagreed on their order.
 func newSummary(c *pq.Column, recorded *meta.Statistics, ordered bool) *summary {
-	s := &summary{recorded: recorded, kind: c.Type().Kind()}
+	s := &summary{recorded: recorded, kind: c.Type().Kind(), inList: c.MaxRepetitionLevel() > 0}
 	if ordered {
 		s.compare = orderOf(c)
 	}
@@ -93,7 +96,7 @@ func (s *summary) add(v pq.Value) {
 func (s *summary) check(whole bool) error {
 	r := s.recorded
 	// An absent count is decoded as 0, but a writer that records bounds also counts nulls.
-	if counted := r.NullCount > 0 || r.MinValue != nil; counted &&
+	if counted := r.NullCount > 0 || r.MinValue != nil; counted && !s.inList &&
 		(s.nulls > r.NullCount || whole && s.nulls < r.NullCount) {
 		return fmt.Errorf("%d nulls instead of %d", s.nulls, r.NullCount)
 	}

@@ -35,6 +35,11 @@ func formatOf(c *pq.Column) (Kind, format) {
 	if !c.Leaf() || c.Repeated() {
 		return Unsupported, nil
 	}
+	return leafFormat(c)
+}
+
+// leafFormat is like [formatOf] for a column that stores values, which may be those of lists.
+func leafFormat(c *pq.Column) (Kind, format) {
 	switch t := logicalType(c).(type) {
 	case *meta.NullType:
 		return null, func(b []byte, _ pq.Value) []byte { return append(b, "null"...) }
