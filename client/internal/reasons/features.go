@@ -105,7 +105,7 @@ func (r *Request) addArray(f abi.Field, request about.Request, reference string)
 	}
 
 	if elements == nil || reference == "" {
-		r.add(f, "", arrayOf(elements), arrayOf(slices.Repeat([]string{reference}, f.Length)))
+		r.addWhole(f, elements, reference)
 		return
 	}
 
@@ -122,6 +122,24 @@ func (r *Request) addArray(f abi.Field, request about.Request, reference string)
 	}
 	in.pieces = append(in.pieces, piece{"]", "", constant})
 	r.inputs = append(r.inputs, in)
+}
+
+// addWhole adds an array as one input. Its feature shows only the beginning of a long array.
+func (r *Request) addWhole(f abi.Field, elements []string, reference string) {
+	const shownMax = 3
+
+	references := slices.Repeat([]string{reference}, f.Length)
+	r.add(f, "", arrayOf(elements), arrayOf(references))
+
+	i := r.inputs[len(r.inputs)-1].pieces[0].feature
+	if i == constant || f.Length <= shownMax {
+		return
+	}
+	if elements != nil {
+		r.Features[i].Value = arrayOf(append(elements[:shownMax], "…"))
+	} else {
+		r.Features[i].Reference = arrayOf(append(references[:shownMax], "…"))
+	}
 }
 
 // arrayOf writes elements as a JSON array. It returns "" if they are missing.

@@ -90,3 +90,35 @@ func TestLabelScore(t *testing.T) {
 		}
 	}
 }
+
+func TestSplitArraysAndBooleans(t *testing.T) {
+	m := &abi.Manifest{Request: []abi.Field{
+		{Name: "x", Type: abi.FieldArray, Length: 3},
+		{Name: "y", Type: abi.FieldArray, Length: 4, Optional: true},
+		{Name: "on", Type: abi.FieldBoolean},
+	}}
+	request, err := hostcall.ParseRequest(m, []byte(`{"x":[1,0,3],"y":[4,5,6,7],"on":true}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	r := Split(m, map[string]about.Input{"x": {Reference: "0"}, "on": {Reference: "false"}}, request)
+	want := []Feature{
+		{"x[0]", "", "1", "0"},
+		{"x[2]", "", "3", "0"},
+		{"y", "", "[4,5,6,…]", ""},
+		{"on", "", "true", "false"},
+	}
+	if !slices.Equal(r.Features, want) {
+		t.Fatalf("features %v, want %v", r.Features, want)
+	}
+
+	for want, kept := range map[string][]bool{
+		`{"on":true,"x":[0,0,3]}`:                {false, true, false, true},
+		`{"on":false,"x":[1,0,0],"y":[4,5,6,7]}`: {true, false, true, false},
+	} {
+		if got, err := r.Document(kept); err != nil || string(got) != want {
+			t.Errorf("%v: got %s, %v; want %s", kept, got, err, want)
+		}
+	}
+}

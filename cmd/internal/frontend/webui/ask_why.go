@@ -51,7 +51,7 @@ func (s *Server) explainAnswer(v *visit) (part, error) {
 		out.Subject, _ = words.Quantity(e.Target)
 	}
 	for _, r := range e.Top() {
-		in := words.Inputs[r.Input]
+		in := inputNamed(words.Inputs, r.Input)
 		if !e.Grouped {
 			r.Input = in.Label
 		}

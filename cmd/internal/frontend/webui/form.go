@@ -51,6 +51,8 @@ const (
 	kindChoice  = "choice"
 	kindNumber  = "number"
 	kindGroup   = "group"
+	kindArray   = "array"
+	kindBoolean = "boolean"
 )
 
 // field is a form control or a group of controls. Its texts come from the Brain's author.
@@ -72,6 +74,8 @@ type field struct {
 	Parts []field
 	// BytesMax bounds a text.
 	BytesMax int
+	// Length is the number of an array's elements.
+	Length int
 	// Readings are the candidate decodings of a file whose encoding is ambiguous.
 	Readings []reading
 	// Fault is the value's validation error.
@@ -160,8 +164,34 @@ func (f *form) field(known abi.Field, name string, values filled) field {
 		e.choose(codes(e.Input), true)
 	case abi.FieldNumbers:
 		e.Kind = kindGroup
+	case abi.FieldArray:
+		e.Kind, e.Length, e.Hint = kindArray, known.Length, f.say("count", known.Length)
+		if each := f.hint(e.Input); each != "" {
+			e.Hint = f.say("count-each", known.Length, each)
+		}
+	case abi.FieldBoolean:
+		f.offerYesAndNo(&e)
 	}
 	return e
+}
+
+// offerYesAndNo makes a field the control of a Boolean. It starts without a choice, because an
+// overlooked checkbox would answer no.
+func (f *form) offerYesAndNo(e *field) {
+	values := []string{"true", "false"}
+	e.Kind = kindBoolean
+	if !slices.Contains(values, e.Value) {
+		e.Value = ""
+	}
+
+	names := map[string]string{"true": f.say("yes"), "false": f.say("no")}
+	for value, name := range e.Values {
+		if name != value {
+			names[value] = name
+		}
+	}
+	e.Values = names
+	e.choose(values, e.Value == "" || e.Optional)
 }
 
 // parts makes the controls of a group of numbers, any of which may stay empty.

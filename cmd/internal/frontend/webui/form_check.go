@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -56,13 +57,18 @@ func (f *form) read(e *field) any {
 		return nil
 	case e.Kind == kindGroup:
 		return f.readGroup(e)
-	case e.Value == "" || e.Kind == kindText && strings.TrimSpace(e.Value) == "":
+	case e.Value == "" || (e.Kind == kindText || e.Kind == kindArray) &&
+		strings.TrimSpace(e.Value) == "":
 		if !e.Optional {
 			e.Fault = f.say("empty-" + e.Kind)
 		}
 		return nil
 	case e.Kind == kindPicture:
 		return e.Value // it was read when it came
+	case e.Kind == kindBoolean:
+		return e.Value == "true"
+	case e.Kind == kindArray:
+		return f.readArray(e)
 	case e.Kind == kindNumber:
 		v, fault := f.number(e.Value, e.Input)
 		if e.Fault = fault; fault != "" {
@@ -98,6 +104,26 @@ func (f *form) readGroup(e *field) any {
 		return numbers
 	}
 	e.Parts[0].Fault = f.say("empty-group")
+	return nil
+}
+
+// readArray returns the elements of an array, or nil if it has a fault. People count them from 1.
+func (f *form) readArray(e *field) any {
+	elements, err := ingest.Array(e.Value)
+	outside := slices.IndexFunc(elements, func(v float64) bool { return !e.Accepts(v) })
+
+	switch {
+	case err != nil && err.Fault == ingest.ArrayShortened:
+		e.Fault = f.say("shortened")
+	case err != nil:
+		e.Fault = f.say("element", err.Index+1)
+	case len(elements) != e.Length:
+		e.Fault = f.say("length", len(elements), e.Length)
+	case outside >= 0:
+		e.Fault = f.say("element-range", outside+1, f.hint(e.Input))
+	default:
+		return elements
+	}
 	return nil
 }
 

@@ -275,3 +275,37 @@ func TestRefusedRowsInTheReadersLanguage(t *testing.T) {
 		}
 	}
 }
+
+func TestFormOfAnArrayAndABoolean(t *testing.T) {
+	m := &abi.Manifest{Name: "matcher", Request: []abi.Field{
+		{Name: "x", Type: abi.FieldArray, Length: 3}, {Name: "on", Type: abi.FieldBoolean},
+	}}
+	texts, err := about.ParseSource([]byte(`{"about":1,"languages":{"en":{"inputs":{
+		"x":{"min":-1,"max":1}}}}}`), m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, brain := newVisitor(t).server, described{m: m, texts: texts}
+
+	f := s.newForm("en", brain, fill("f0", "[0.5 -1\r\n 0]", "f1", "false"))
+	if request, err := f.request(); err != nil || string(request) != `{"on":false,"x":[0.5,-1,0]}` {
+		t.Errorf("it asks %s: %v", request, faults(f))
+	}
+	if hint := f.Fields[0].Hint; hint != "3 numbers, each -1 to 1" {
+		t.Errorf("the hint is %q", hint)
+	}
+
+	for array, want := range map[string]string{
+		" ": "Enter the numbers", "0, 1": "length of 2", "0 a 1": "Entry 2 is not a number",
+		"0,0,2": "Entry 3 is out of range", "[0 ... 1]": "in full",
+	} {
+		f := s.newForm("en", brain, fill("f0", array, "f1", "on"))
+		_, err := f.request()
+		if got := faults(f); err == nil || !strings.Contains(got["f0"], want) || got["f1"] == "" {
+			t.Errorf("%q: %v, want %q and a fault of the Boolean", array, got, want)
+		}
+		if first := f.Fields[1].Choices[0]; first.Value != "" {
+			t.Errorf("a Boolean without a value starts as %q", first.Value)
+		}
+	}
+}

@@ -21,7 +21,7 @@ func (s *Server) refusal(lang string, b schema, err error) string {
 			key = part
 		}
 	}
-	in := inputs[key]
+	in := inputNamed(inputs, key)
 	label := cmp.Or(in.Label, key)
 	switch {
 	case errors.Is(err, errSameName):
@@ -58,6 +58,21 @@ func (s *Server) inputProblem(lang string, p client.Problem, label string) strin
 		"{field}", label, "{name}", p.Values["name"], "{other}", p.Values["other"],
 		"{choices}", p.Values["choices"], "{line}", cmp.Or(p.Values["line"], "1"),
 	).Replace(s.words.text(lang, "input."+kind))
+}
+
+// inputNamed returns the texts of an input. An element such as x[3] has those of its array, with
+// its index in the label.
+func inputNamed(inputs map[string]about.Input, name string) about.Input {
+	in, known := inputs[name]
+	at := strings.LastIndexByte(name, '[')
+	if known || at < 0 {
+		return in
+	}
+
+	if in, known = inputs[name[:at]]; known {
+		in.Label += name[at:]
+	}
+	return in
 }
 
 // inputLabels returns the names that a Brain's author gave to inputs.
