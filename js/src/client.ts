@@ -1,9 +1,9 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { type ChatStream, startChat } from './chat.js'
-import { toFields, toFlags, toKey, toLine, toPath, toRows } from './encode.js'
+import { hasList, toFields, toFlags, toKey, toLine, toPath, toRows } from './encode.js'
 import { NotAskedError, nameOptions, processError, usageError } from './errors.js'
-import { Model, type Prediction } from './model.js'
+import { arrayFields, Model, type Prediction } from './model.js'
 import type {
   AskOptions,
   CallOptions,
@@ -125,9 +125,14 @@ export class Client implements AsyncDisposable {
     { onProgress, signal, ...options }: RowsOptions = {},
   ): Promise<Sheet> {
     if (typeof table !== 'string') {
-      const lines = toRows(table).map(toLine)
-      if (lines.length === 0) return { rows: [], tasks: 0, refused: 0 }
-      table = lines.join('\n')
+      const rows = toRows(table)
+      if (rows.length === 0) return { rows: [], tasks: 0, refused: 0 }
+
+      // Arrays can be large, so they are written out only for a Brain that reads some.
+      const lists =
+        rows.some((row) => hasList(row)) &&
+        arrayFields(await this.describe(name, { signal })).length > 0
+      table = rows.map((row, index) => toLine(row, index, lists)).join('\n')
     }
     const fields = { ...toFields(options), name, table, progress: onProgress && true }
     const sheet = await this.#pipe.call<Sheet>('rows', fields, signal, { onProgress })

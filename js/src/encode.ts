@@ -3,6 +3,9 @@ import { resolve } from 'node:path'
 import { inspect, types } from 'node:util'
 import { CerberusError, usageError } from './errors.js'
 
+/** The levels of objects that a row can have. */
+const ROW_DEPTH = 3
+
 /** Converts a name such as maxTokens to max_tokens or max-tokens. */
 function separate(name: string, separator: string): string {
   return name.replace(/[A-Z]/g, (letter) => separator + letter.toLowerCase())
@@ -46,24 +49,45 @@ function unwrap(value: unknown): unknown {
   return typeof json === 'string' && /^\d{4}-\d\d-\d\dT/.test(json) ? new Date(json) : json
 }
 
-/**
- * Converts a value with up to `depth` levels of objects. Any other value becomes opaque, and the
- * program, which knows the columns that it uses, refuses it only in those.
- */
-function toCell(given: unknown, depth = 0): unknown {
-  const value = unwrap(given)
-  if (isScalar(value)) return value
-  if (depth === 0 || !isRecord(value)) return { $opaque: inspect(value, { depth: 0 }) }
-  return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, toCell(v, depth - 1)]))
+/** Reports whether a value is an array or a typed array. */
+export function isList(value: unknown): value is ArrayLike<unknown> {
+  return Array.isArray(value) || types.isTypedArray(value)
 }
 
-/** Returns a row of a table as a line of JSON. */
-export function toLine(given: unknown, index: number): string {
+/** Reports whether a row has an array in one of the levels that `toLine` converts. */
+export function hasList(given: unknown, depth = ROW_DEPTH): boolean {
+  const value = unwrap(given)
+  if (depth === 0 || !isRecord(value)) return isList(value)
+  return Object.values(value).some((member) => hasList(member, depth - 1))
+}
+
+/** Converts an element of an array. The program refuses it by its index unless it is a number. */
+function toElement(given: unknown): unknown {
+  const value = unwrap(given)
+  if (isList(value)) return []
+  return isScalar(value) ? value : inspect(value, { depth: 0 })
+}
+
+/**
+ * Converts a value with up to `depth` levels of objects, and its arrays if `lists` is set. Any other
+ * value becomes opaque, and the program, which knows the columns that it uses, refuses it only in
+ * those.
+ */
+function toCell(given: unknown, depth = 0, lists = false): unknown {
+  const value = unwrap(given)
+  if (isScalar(value)) return value
+  if (lists && isList(value)) return Array.from(value, toElement)
+  if (depth === 0 || !isRecord(value)) return { $opaque: inspect(value, { depth: 0 }) }
+  return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, toCell(v, depth - 1, lists)]))
+}
+
+/** Returns a row of a table as a line of JSON. `lists` is for a Brain that takes arrays. */
+export function toLine(given: unknown, index: number, lists: boolean): string {
   const row = unwrap(given)
   if (!isRecord(row)) {
     throw usageError('request', `row ${index} must be an object whose keys are columns`)
   }
-  return JSON.stringify(toCell(row, 3))
+  return JSON.stringify(toCell(row, ROW_DEPTH, lists))
 }
 
 /** Returns a key of a list as an object or an array of cells. */
@@ -78,11 +102,19 @@ export function toKey(given: unknown): unknown {
  * the values that would lose their meaning, such as NaN, a Date or a Set.
  */
 export function toJSON(value: unknown): string {
+  const arrayNames = new Map<unknown, string>()
   try {
-    return JSON.stringify(value, function (this: Record<string, unknown>, field: string) {
-      const item = unwrap(this[field])
-      if (isScalar(item) || isRecord(item) || Array.isArray(item)) return item
-      if (types.isTypedArray(item)) return Array.from(item as Uint8Array)
+    return JSON.stringify(value, function (this: Record<string, unknown>, key: string) {
+      const item = unwrap(this[key])
+      if (isScalar(item) || isRecord(item)) return item
+
+      const field = arrayNames.has(this) ? `${arrayNames.get(this)}[${key}]` : key
+      if (isList(item)) {
+        const elements = Array.isArray(item) ? item : Array.from(item)
+        arrayNames.set(elements, field)
+        return elements
+      }
+
       const text = types.isDate(item)
         ? "is a Date, whose calendar day depends on the time zone; pass a string such as '2001-12-31'"
         : 'is neither a string nor a finite number; convert it, or pass null if it is missing'

@@ -1,5 +1,5 @@
 import type { Client } from './client.js'
-import { toRows } from './encode.js'
+import { isList, toRows } from './encode.js'
 import { usageError } from './errors.js'
 import type { PredictOptions } from './options.js'
 import type { AnsweredRow, Description } from './results.js'
@@ -7,7 +7,10 @@ import type { AnsweredRow, Description } from './results.js'
 /** A classifier's label, a regressor's number, or its numbers if it has several. */
 export type Prediction = string | number | number[]
 
-/** Objects whose keys are columns, strings for a Brain with one column, or the text of a CSV file. */
+/**
+ * Objects whose keys are columns, strings or arrays of numbers for a Brain with one such column, or
+ * the text of a CSV file.
+ */
 export type Table = string | Iterable<object | string>
 
 type Raising = PredictOptions & { errors?: 'raise' | undefined }
@@ -62,10 +65,18 @@ export class Model<P extends Prediction = Prediction> {
   }
 }
 
+/** Returns the names of a Brain's fields that take arrays. */
+export function arrayFields({ schema }: Description): string[] {
+  const fields = (schema.properties ?? {}) as Record<string, { type?: string }>
+  return Object.keys(fields).filter((name) => fields[name]?.type === 'array')
+}
+
 /** Returns a row as an object whose keys are columns. */
-function named(row: object | string, { name, columns }: Description): object {
+function named(row: object | string, brain: Description): object {
+  const { name, columns } = brain
   if (typeof row === 'object' && !Array.isArray(row) && !ArrayBuffer.isView(row)) return row
-  if (typeof row === 'string' && columns.length === 1) return { [String(columns[0])]: row }
+  const fits = typeof row === 'string' || (isList(row) && arrayFields(brain).length === 1)
+  if (fits && columns.length === 1) return { [String(columns[0])]: row }
   // The Brain's order of columns can differ from that in which the model was trained.
   const text = `a row for ${name} must be an object with the keys in describe('${name}').columns`
   throw usageError('request', text, { brain: name })

@@ -25,6 +25,12 @@ require('node:readline').createInterface(process.stdin).on('line', (line) => {
     case 'echo':
       send({ id, event: 'unknown' })
       return send({ id, result: { call, canceled, long: '😴'.repeat(12000) }, unknown: true })
+    case 'matcher':
+      if (call.do === 'rows') return send({ id, result: { rows: [{ answer: { label: call.table } }] } })
+      return send({
+        id,
+        result: { task: 'classify', columns: ['x'], schema: { properties: { x: { type: 'array' } } } },
+      })
     case 'blocks':
       send({ id, event: 'blocks', total: 9, text: 'run 40%' })
       send({ id, event: 'progress', done: 9, total: 9 })
@@ -55,6 +61,17 @@ test('unknown fields and events are tolerated, and typed arrays are sent as arra
     canceled: [],
     long: '😴'.repeat(12000),
   })
+})
+
+test('rows have arrays for a Brain that takes one, and a bad element is named', async () => {
+  await using client = await Client.open({ program })
+  const table = [Float32Array.of(0, 0.5), { x: [1n, Number.NaN, [2], undefined], on: true }]
+  assert.deepEqual(await client.model('matcher').predict(table), [
+    '{"x":[0,0.5]}\n{"x":["1","NaN",[],null],"on":true}',
+  ])
+
+  const error = await failure(client.ask('echo', { x: [0, Number.NaN] }), UsageError, 'request')
+  assert.match(error.message, /^x\[1\] /)
 })
 
 test('a payment counts although the child dies before its reply', async () => {

@@ -37,6 +37,7 @@ class Model:
 
     # Models that an earlier release has pickled lack these attributes.
     _controls: Mapping[str, str] = {}
+    _lengths: Mapping[str, int] = {}
     _long_blocks = True
     _garbled: str | None = None
     _cache: str | None = None
@@ -59,6 +60,13 @@ class Model:
         self._classes = typed_classes(variant.get("classes") or description.classes, classes)
         # The exporter calls the columns of an array x0, x1 and so on, and omits unused ones.
         self._numbered = all(re.fullmatch(r"x(0|[1-9][0-9]{0,5})", c) for c in self._columns)
+        fields = description.schema.get("properties", {})
+        self._lengths = {
+            name: fields[name]["maxItems"]
+            for name in self._columns
+            if fields.get(name, {}).get("type") == "array"
+        }
+        self._numbered = self._numbered and not self._lengths
 
     def __repr__(self) -> str:
         """Show the Brain's name and shape."""
@@ -74,17 +82,20 @@ class Model:
 
     @property
     def feature_names_in_(self) -> Any:
-        """The columns that the Brain reads, which can be in another order than in training."""
+        """The columns that the Brain reads, which can be in another order than in training.
+
+        A field x that is an array has the columns x[0], x[1] and so on.
+        """
         if self._numbered:
             return array([f"x{i}" for i in range(self.n_features_in_)], object)
-        return array(list(self._columns), object)
+        return array(self._features(), object)
 
     @property
     def n_features_in_(self) -> int:
         """The number of columns of an array."""
         if self._numbered:
             return max((int(name[1:]) + 1 for name in self._columns), default=0)
-        return len(self._columns)
+        return len(self._features())
 
     def with_controls(self, X: Any, scores: Any) -> "Model":
         """Return a copy that hides known rows in every table, also in those of its scorers.
@@ -198,6 +209,21 @@ class Model:
             fields["cache"] = self._cache
         return fields if self._long_blocks else fields | {"long_blocks": False}
 
+    def _features(self) -> list[str]:
+        """Return the Brain's columns, with one for each element of an array."""
+        features: list[str] = []
+        for name in self._columns:
+            length = self._lengths.get(name)
+            features += [f"{name}[{i}]" for i in range(length)] if length else [name]
+        return features
+
+    def _sources(self, name: str, columns: Iterable[str]) -> list[str]:
+        """Return the columns that hold a field. The program checks the numbering of an array's."""
+        if name in columns:
+            return [name]
+        element = re.compile(rf"{re.escape(name)}([ _.]?[0-9]+|\[[0-9]+\])")
+        return [c for c in columns if element.fullmatch(c)] if name in self._lengths else []
+
     def _read(self, X: Any) -> Table:
         return self._select(read_table(X, self._columns))
 
@@ -219,6 +245,8 @@ class Model:
             return table
         columns = table.columns
         by_name = table.named and (not self._numbered or set(self._columns) & set(columns))
+        if by_name and self._lengths and all(name.isdigit() for name in columns):
+            by_name = False  # pandas has numbered the columns of an array.
         if not by_name:
             if table.named and not all(name.isdigit() for name in columns):
                 read = ", ".join(map(repr, list(columns)[: self.n_features_in_]))
@@ -229,13 +257,14 @@ class Model:
                 )
                 warn([text])
             columns = self._by_position(list(columns.values()))
-        if missing := [name for name in self._columns if name not in columns]:
+        sources = {name: self._sources(name, columns) for name in self._columns}
+        if missing := [name for name, found in sources.items() if not found]:
             raise UsageError(
                 f"X lacks columns that {self.description.name} reads: {missing}; rename its "
                 "columns, or add the missing ones",
                 "input",
             )
-        chosen = {name: columns[name] for name in self._columns}
+        chosen = {name: columns[name] for found in sources.values() for name in found}
         chosen |= {name: [value] * len(table.index) for name, value in self._fixed.items()}
         return Table(chosen, table.index, named=True)
 
@@ -258,7 +287,7 @@ class Model:
             )
         if self._numbered:
             return {f"x{i}": column for i, column in enumerate(columns)}
-        return dict(zip(self._columns, columns, strict=True))
+        return dict(zip(self._features(), columns, strict=True))
 
 
 def checked_errors(errors: Errors) -> Errors:

@@ -123,13 +123,15 @@ def index_of(data: Any) -> Sequence[Hashable]:
 
 
 def native(value: Any) -> Any:
-    """Convert a scalar or an array of NumPy, or a scalar of Arrow, to Python's types."""
+    """Convert a scalar or an array of NumPy, Arrow or Polars to Python's types."""
     if type(value).__module__ == "numpy" and value.dtype.kind in "Mm":
         # tolist would turn a month into its first day, and nanoseconds into an integer.
         coarse = value.dtype.name.endswith(("[Y]", "[M]")) and not (value != value).all()
         value = value.astype(str if coarse else f"{value.dtype.kind}8[us]")
     if hasattr(value, "as_py"):
         return value.as_py()
+    if hasattr(value, "to_list") and not hasattr(value, "tolist"):
+        return value.to_list()
     return value.tolist() if hasattr(value, "tolist") else value
 
 

@@ -253,3 +253,35 @@ class PackageTest(Case):
         """Logits are refused rather than normalised."""
         answer = _results.read_answer({"answer": {"label": "a", "a": 3.0, "b": -2.0}})
         self.raises(ValueError, "no_probabilities", _model.probabilities, answer, ["a", "b"])
+
+
+class ArrayFieldTest(Case):
+    """How a model finds the columns of a field that is an array. No node is asked."""
+
+    def setUp(self):
+        """Describe a Brain with an array of two numbers, and a Boolean."""
+        super().setUp()
+        fields = {"x": {"type": "array", "maxItems": 2}, "on": {"type": "boolean"}}
+        description = mock.Mock(
+            task="regress",
+            columns=("x", "on"),
+            classes=(),
+            variants=(),
+            schema={"properties": fields},
+        )
+        self.model = _model.Model(None, description, {}, None)
+
+    def test_forms(self):
+        """An array is one column, numbered columns, or a part of a row without names."""
+        self.assertEqual(self.model.n_features_in_, 3)
+        for row, want in (
+            ({"x": (0.5, 2), "on": True, "id": 7}, {"x": "(0.5, 2)", "on": "True"}),
+            ({"x_1": 0.5, "x_2": 2, "on": 1, "xs": 7}, {"x_1": 0.5, "x_2": 2, "on": 1}),
+            ([[0.5, 2], False], {"x[0]": 0.5, "x[1]": 2, "on": "False"}),
+        ):
+            self.assertEqual(json.loads(self.model._read([row]).text()), want)
+
+    def test_refusals(self):
+        """A row needs the array, and all its elements."""
+        for row in ({"on": True}, [0.5, True], [0.5, 2, 3, True]):
+            self.raises(cerberus.UsageError, "input", self.model._read, [row])
