@@ -63,8 +63,11 @@ func TestSchemaAgreesWithClient(t *testing.T) {
 	m.Request = append(m.Request,
 		abi.Field{Name: "note", Type: abi.FieldText, MaxBytes: 4, Optional: true},
 		abi.Field{Name: "dose", Type: abi.FieldNumber, Optional: true},
-		abi.Field{Name: "level", Type: abi.FieldNumber, Optional: true})
+		abi.Field{Name: "level", Type: abi.FieldNumber, Optional: true},
+		abi.Field{Name: "x", Type: abi.FieldArray, Length: 2, Optional: true},
+		abi.Field{Name: "on", Type: abi.FieldBoolean, Optional: true})
 	inputs := texts.Languages["en"].Inputs
+	inputs["x"] = about.Input{Range: about.Range{Max: new(1.0)}}
 	inputs["dose"] = about.Input{Range: about.Range{Min: new(1.0), Missing: new(0.0)}}
 	inputs["level"] = about.Input{Range: about.Range{Max: new(1.0), Advisory: true}}
 	schema := requestSchema(m, texts.Words("de", m))
@@ -76,6 +79,9 @@ func TestSchemaAgreesWithClient(t *testing.T) {
 		heart + `{},"note":"four"}`: true, heart + `{},"note":"seven"}`: false,
 		heart + `{},"dose":0}`: true, heart + `{},"dose":0.5}`: false,
 		heart + `{},"level":9}`: true, heart + `{},"other":1}`: false,
+		heart + `{},"x":[0,1]}`: true, heart + `{},"x":[0,2]}`: false,
+		heart + `{},"x":[0]}`: false, heart + `{},"x":[0,0,0]}`: false,
+		heart + `{},"on":false}`: true, heart + `{},"on":0}`: false,
 		`{"exam":"breast","features":{"radius_mean":10}}`: true,
 		`{"exam":"liver","features":{}}`:                  false,
 		`{"exam":"heart"}`:                                false,

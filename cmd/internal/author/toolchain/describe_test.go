@@ -82,3 +82,20 @@ func TestDescribePictures(t *testing.T) {
 		t.Errorf("%s, %v", text, err)
 	}
 }
+
+func TestDescribeArraysAndBooleans(t *testing.T) {
+	m := &abi.Manifest{Request: []abi.Field{
+		{Name: "x", Type: abi.FieldArray, Length: 2}, {Name: "on", Type: abi.FieldBoolean},
+	}}
+	s, err := about.ParseSource([]byte(`{"about":1,"languages":{"en":{"inputs":
+		{"x":{"min":2,"max":8}}}}}`), m)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got, err := toolchain.Describe(m, s.Words("en", m))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantText(t, got, "x: array of 2 numbers", "(2 to 8)", "on: boolean", `{"on":true,"x":[4,4]}`)
+}

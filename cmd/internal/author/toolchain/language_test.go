@@ -132,8 +132,12 @@ func TestEveryFunction(t *testing.T) {
 	requests := []string{
 		`{"mode": "plain"}`,
 		`{"mode": "loud", "level": -0.75, "note": "` + strings.Repeat("é", 700) + `"}`,
+		`{"mode": "plain", "pair": [0, 0.5], "on": true}`,
 	}
 	want := every(t, toolchain.Go)
+	if answer(t, want.ModulePath, requests[2]) == answer(t, want.ModulePath, requests[0]) {
+		t.Error("the array and the Boolean do not change the answer")
+	}
 	for _, language := range []toolchain.Language{toolchain.Rust, toolchain.C} {
 		t.Run(string(language), func(t *testing.T) {
 			needCompiler(t, language)

@@ -291,8 +291,15 @@ func TestFormOfAnArrayAndABoolean(t *testing.T) {
 	if request, err := f.request(); err != nil || string(request) != `{"on":false,"x":[0.5,-1,0]}` {
 		t.Errorf("it asks %s: %v", request, faults(f))
 	}
-	if hint := f.Fields[0].Hint; hint != "3 numbers, each -1 to 1" {
-		t.Errorf("the hint is %q", hint)
+	for i, wanted := range [][]string{
+		{"<textarea", "3 numbers, each -1 to 1", "[0.5 -1"}, {`<option value="false" selected>no<`},
+	} {
+		html, err := s.render("en", "field", f.Fields[i])
+		for _, want := range wanted {
+			if err != nil || !strings.Contains(string(html), want) {
+				t.Errorf("no %s in %s: %v", want, html, err)
+			}
+		}
 	}
 
 	for array, want := range map[string]string{

@@ -18,6 +18,12 @@ void brain_encode(void) {
         brain_put_key("c", 0, 1);
         brain_put("c", 2, &level, 1);
     }
+    double second, on;
+    if (brain_request_number_in("pair", "1", &second)) {
+        brain_request_number("on", &on);
+        second *= on;
+        brain_put("s", 3, &second, 1);
+    }
 }
 
 static double curve(double x) { return 1 / (9 + x); }

@@ -23,6 +23,10 @@ func (every) Encode(req *brain.Request, enc *brain.Encoder) error {
 		brainutil.PutKey(enc, "c", 0, 1)
 		enc.Put("c", 2, []float64{level})
 	}
+	if second, given := req.NumberIn("pair", "1"); given {
+		on, _ := req.Number("on")
+		enc.Put("s", 3, []float64{second * on})
+	}
 	return nil
 }
 

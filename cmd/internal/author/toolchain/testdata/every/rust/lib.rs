@@ -18,6 +18,10 @@ impl Brain for Every {
             encoder.put_key("c", 0, 1)?;
             encoder.put("c", 2, &[level])?;
         }
+        if let Some(second) = request.number_in("pair", "1")? {
+            let on = request.number("on")?.unwrap_or(0.0);
+            encoder.put("s", 3, &[second * on])?;
+        }
         Ok(())
     }
 
