@@ -34,15 +34,29 @@ func (c Category) Is(value string) Value {
 }
 
 // Pick returns the option that belongs to the category's value. It takes one option for each value,
-// in the order of their declaration. Alternatively it takes a single []Value with these options,
-// such as the rows of a table, or a single vector with one number for each value.
+// in the order of their declaration. To pick a row of a table by its name, use [Table.Lookup].
+//
+// The result depends on the request, even if the options are constants. So it must be encrypted
+// before it meets an encrypted value.
 func (c Category) Pick(options ...any) Value {
-	c.flags.use()
+	parts := make([]Value, len(options))
+	for i, option := range options {
+		parts[i] = c.flags.operand(option)
+	}
 
-	parts := c.options(options)
 	if len(parts) != c.flags.Len() {
 		formula.Fail("there are " + strconv.Itoa(len(parts)) + " options; give one for each of " +
 			strings.Join(c.field.Values, ", "))
+	}
+	return c.pick(parts)
+}
+
+func (c Category) pick(parts []Value) Value {
+	for _, part := range parts {
+		onNode := part.use().Place == formula.Encrypted || part.node.Place == formula.Model
+		if onNode && c.flags.node.Place != formula.Encrypted {
+			formula.Fail("the options are only known to the node; call Encrypt on the category first")
+		}
 	}
 
 	isVector := func(part Value) bool { return part.Len() > 1 }
@@ -57,30 +71,9 @@ func (c Category) Pick(options ...any) Value {
 	return sum.mixtureOf(parts...)
 }
 
-func (c Category) options(options []any) []Value {
-	if len(options) != 1 {
-		parts := make([]Value, len(options))
-		for i, option := range options {
-			parts[i] = c.flags.operand(option)
-		}
-		return parts
-	}
-
-	if parts, ok := options[0].([]Value); ok {
-		return parts
-	}
-
-	vector := c.flags.operand(options[0])
-	parts := make([]Value, vector.Len())
-	for i := range parts {
-		parts[i] = vector.At(i)
-	}
-	return parts
-}
-
 // If returns yes where the condition is 1, and no where it is 0. In between, it blends them. A
-// condition comes from [Brain.Boolean], [Category.Is], [Value.AtLeast] or [Value.Above]. Mul
-// combines two conditions with "and", and Max with "or".
+// condition comes from [Brain.Boolean], [Brain.Has], [Category.Is] or a comparison such as
+// [Value.IsAbove]. Mul combines two conditions with "and", and Max with "or".
 //
 // Both options are always computed, so both must be defined for every request.
 func If(condition Value, yes, no any) Value {
@@ -93,8 +86,7 @@ func If(condition Value, yes, no any) Value {
 		return weight.Mul(difference).Add(second).mixtureOf(first, second)
 	}
 
-	rest := weight.Neg().Add(1)
-	return weight.Mul(first).Add(rest.Mul(second)).mixtureOf(first, second)
+	return weight.Mul(first).Add(not(weight).Mul(second)).mixtureOf(first, second)
 }
 
 // mixtureOf records that v lies between some parts, which its operations alone do not show.

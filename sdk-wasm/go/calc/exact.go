@@ -33,22 +33,15 @@ type Answer struct {
 // It refuses the same requests as a client, and reports the function's mistakes. Only the build can
 // tell whether the accuracy is reached.
 func Exact(define func(*Brain), request Request) (Answer, error) {
-	source := guest.Source{
-		Locate: true,
-		Table:  readFile,
-		Public: func(field *formula.Field) string {
-			// An invalid value is refused below, like that of any other field.
-			if value, _ := request[field.Name].(string); slices.Contains(field.Values, value) {
-				return value
-			}
-			return field.Values[0]
-		},
+	record := tracer(define)
+	trace := func(public func(*formula.Field) string) *formula.Formula {
+		return record(guest.Source{Locate: true, Table: readFile, Public: public})
 	}
 
 	var f *formula.Formula
-	trace := tracer(define)
 	err := formula.Catch(func() {
-		f = trace(source)
+		formula.Variants(trace)
+		f = trace(request.publicValue)
 		f.Ranges()
 		f.TableRanges()
 	})
@@ -60,6 +53,14 @@ func Exact(define func(*Brain), request Request) (Answer, error) {
 		return Answer{}, err
 	}
 	return request.answer(f)
+}
+
+// publicValue returns the value of a public field. An invalid one is refused after the run.
+func (r Request) publicValue(field *formula.Field) string {
+	if value, _ := r[field.Name].(string); slices.Contains(field.Values, value) {
+		return value
+	}
+	return field.Values[0]
 }
 
 func readFile(file string) string {
@@ -78,10 +79,7 @@ func (r Request) checkFields(f *formula.Formula) error {
 		}
 	}
 
-	for _, field := range f.Fields {
-		if !field.Public {
-			continue
-		}
+	for _, field := range f.PublicFields() {
 		if _, err := field.Vector(r[field.Name]); err != nil {
 			return err
 		}
@@ -96,7 +94,7 @@ func (r Request) answer(f *formula.Formula) (Answer, error) {
 	}
 
 	results := f.Evaluate(f.Nodes, 0, reading.Leaf)
-	if err := results.CheckBetween(f.Nodes); err != nil {
+	if err := results.CheckRequired(f.Nodes); err != nil {
 		return Answer{}, err
 	}
 	if !results.Finite(f.Nodes) {

@@ -48,7 +48,7 @@ func (b *Brain) Category(name string, values ...string) Category {
 
 // Public declares a field that has one of some values, and returns the request's. The node sees
 // it, so the function may branch on it with Go's `if`. The build plans each combination of public
-// values on its own, and there may be 64 of them. All must declare the same fields and answers.
+// values on its own, and there may be 16 of them. All must declare the same fields and answers.
 func (b *Brain) Public(name string, values ...string) string {
 	checkPlainName("the name of a public field", name)
 	for _, value := range values {
@@ -61,35 +61,48 @@ func (b *Brain) Public(name string, values ...string) string {
 	return b.source.Public(field)
 }
 
-// Optional lets a request omit a field that is already declared. The field then has the value
-// fallback: a number, a []float64, a bool or a string, according to its type. The result is 1 if
-// the request has the field and otherwise 0, and may be ignored.
-func (b *Brain) Optional(name string, fallback any) Value {
-	field := b.formula.Field(name)
-	switch {
-	case field == nil:
-		formula.Fail("there is no field " + strconv.Quote(name) + "; declare it before this line")
-	case field.Public:
+// Default makes a field optional that is already declared. If a request omits it, the field has this
+// value: a number, a []float64, a bool or a string, according to its type.
+func (b *Brain) Default(name string, value any) {
+	field := b.field(name)
+	if field.Public {
 		formula.Fail("a public field cannot be optional; use b.Category")
-	case field.Fallback != nil:
-		formula.Fail(strconv.Quote(name) + " is already optional; call Optional once")
+	}
+	if field.Fallback != nil {
+		formula.Fail(strconv.Quote(name) + " already has a default; call Default once")
 	}
 
-	vector, err := field.Vector(fallback)
+	vector, err := field.Vector(value)
 	if err != nil {
-		formula.Fail("the fallback is not a valid value: " + err.Error())
+		formula.Fail("the default is not a valid value: " + err.Error())
 	}
 	field.Fallback = vector
+}
+
+// Has returns 1 if the request has an optional field, and 0 if it omits it.
+func (b *Brain) Has(name string) Value {
+	field := b.field(name)
+	if field.Fallback == nil {
+		formula.Fail("every request has " + strconv.Quote(name) + "; call b.Default before this line")
+	}
 
 	given := &formula.Node{Op: formula.Given, Field: field, Length: 1, Place: formula.Request}
-	return Value{b.formula.Append(given)}
+	return Value{node: b.formula.Append(given)}
+}
+
+func (b *Brain) field(name string) *formula.Field {
+	field := b.formula.Field(name)
+	if field == nil {
+		formula.Fail("there is no field " + strconv.Quote(name) + "; declare it before this line")
+	}
+	return field
 }
 
 func (b *Brain) input(field *formula.Field) Value {
 	b.declare(field)
 
 	n := &formula.Node{Op: formula.Input, Field: field, Length: field.Length, Place: formula.Request}
-	return Value{b.formula.Append(n)}
+	return Value{node: b.formula.Append(n)}
 }
 
 func (b *Brain) declare(field *formula.Field) {

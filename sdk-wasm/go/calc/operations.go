@@ -1,11 +1,9 @@
 package calc
 
 import (
-	"math"
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
-	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 )
 
 // Add returns v + other.
@@ -19,7 +17,7 @@ func (v Value) Neg() Value { return v.Mul(-1) }
 
 // Mul returns v * other.
 func (v Value) Mul(other any) Value {
-	if same, ok := other.(Value); ok && same == v {
+	if same, ok := other.(Value); ok && same.node == v.node {
 		return v.Square()
 	}
 	return v.binary(formula.Mul, other)
@@ -78,35 +76,10 @@ func (v Value) Max(other any) Value { return v.binary(formula.Max, other) }
 // Min returns the smaller of v and other, with the accuracy of [Value.Max].
 func (v Value) Min(other any) Value { return v.binary(formula.Min, other) }
 
-// AtLeast returns 1 where v >= other, and 0 elsewhere. It is exact, and so cannot run on the node;
-// see [Value.Above]. For v > other, exchange the operands and the options of [If].
-func (v Value) AtLeast(other any) Value {
-	result := v.binary(formula.AtLeast, other)
-	if result.node.Place == formula.Encrypted {
-		formula.Fail("the node cannot compare exactly; compare before Encrypt or after Decrypt, or use " +
-			"the smooth step Above")
-	}
-	return result
-}
-
-// Above is a smooth comparison, which can run on the node. It is 0.5 where v equals other, and is
-// within 0.001 of 1 or 0 where v is above or below it by width or more. This curve is the
-// definition, so [Exact] computes it too. On the node, the width should be at least a tenth of the
-// range of the difference.
-func (v Value) Above(other any, width float64) Value {
-	if !(width > 0) || math.IsInf(width, 0) {
-		formula.Fail("the width is " + interval.Text(width) + "; give a number above 0, or use AtLeast")
-	}
-	return v.Sub(other).Div(width).unary(formula.Step)
-}
-
-// Round returns the nearest whole number, and rounds halves away from 0. It cannot run on the node.
-// After Decrypt, the result is exact unless the error reaches a half.
-func (v Value) Round() Value {
-	if v.use().Place == formula.Encrypted {
-		formula.Fail("the node cannot round; round before Encrypt or after Decrypt")
-	}
-	return v.unary(formula.Round)
+// Clamp returns low where v is below it, high where v is above it, and v elsewhere.
+func (v Value) Clamp(low, high float64) Value {
+	limits := limitsOf(low, high)
+	return v.Max(limits.Low).Min(limits.High)
 }
 
 // Map applies any function to each element. Prefer the named operations: the build can only sample

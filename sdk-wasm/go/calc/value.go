@@ -10,7 +10,11 @@ import (
 )
 
 // A Value is a vector of 1 to 4,096 numbers. Operations return a new Value, and never change one.
-type Value struct{ node *formula.Node }
+type Value struct {
+	// This field keeps == from compiling, which would compare the operations and not the numbers.
+	_    [0]func()
+	node *formula.Node
+}
 
 // Constant returns public numbers as a Value, for the left side of an operation.
 func (b *Brain) Constant(numbers ...float64) Value {
@@ -41,33 +45,35 @@ func Encrypt(values ...Value) Value {
 }
 
 // Decrypt returns an encrypted value to the client, which learns all its elements. The build fails
-// unless each is within accuracy of its exact value, for every request and even if the node cheats.
-// A looser accuracy makes the Brain cheaper. A Brain may call Decrypt 16 times.
+// unless each is within maxError of its exact value, in that value's unit, for every request and
+// even if the node cheats. It then names the least error that it can reach. A larger maxError makes
+// the Brain cheaper. A Brain may call Decrypt 16 times.
 //
 // Later operations can enlarge the error, as Sqrt does near 0. Each answer states its own.
-func (v Value) Decrypt(accuracy float64) Value {
+func (v Value) Decrypt(maxError float64) Value {
 	if v.use().Place != formula.Encrypted {
 		formula.Fail("this value is not encrypted; remove Decrypt, or call calc.Encrypt earlier")
 	}
-	if !(accuracy > 0) || math.IsInf(accuracy, 0) {
-		formula.Fail("the accuracy is " + interval.Text(accuracy) + "; encrypted arithmetic is " +
+	if !(maxError > 0) || math.IsInf(maxError, 0) {
+		formula.Fail("maxError is " + interval.Text(maxError) + "; encrypted arithmetic is " +
 			"approximate, so give the largest error that you accept, such as 0.01")
 	}
 
-	decrypted := v.derive(&formula.Node{Op: formula.Decrypt, Accuracy: accuracy})
+	decrypted := v.derive(&formula.Node{Op: formula.Decrypt, Accuracy: maxError})
 	decrypted.node.Place = formula.Decrypted
 	return decrypted
 }
 
-// Between states that every element lies from low to high, and returns v with that range. It
-// helps where the build finds a wider range than the real one, and so loses accuracy or sees a
-// division by 0. Clients refuse a request for which the statement is false, even if you ignore
-// the result. To limit a value instead, use Max and Min.
+// Require makes clients refuse a request unless every element lies from low to high. To move a
+// value into a range instead, use [Value.Clamp].
+//
+// The result is v with that range. Use it where the build finds a wider range than the real one,
+// and so loses accuracy or sees a division by 0. The refusal applies even if you ignore the result.
 //
 // A client cannot check a value that depends on a secret table, so the build must be able to prove
-// the statement for the table's real numbers.
-func (v Value) Between(low, high float64) Value {
-	return v.derive(&formula.Node{Op: formula.Between, Limits: limitsOf(low, high)})
+// the range for the table's real numbers.
+func (v Value) Require(low, high float64) Value {
+	return v.derive(&formula.Node{Op: formula.Require, Limits: limitsOf(low, high)})
 }
 
 // Len returns the number of elements.
@@ -126,7 +132,7 @@ func (v Value) operand(argument any) Value {
 	numbers := formula.Numbers(argument)
 	if numbers == nil {
 		formula.Fail("an operand must be a Value, an int, a float64, a []int or a []float64; for a " +
-			"Category, use Is or Pick")
+			"Category, use Is or Pick, and for a Table, Row, Column or Lookup")
 	}
 	return literal(v.use().Formula, numbers)
 }
@@ -139,7 +145,7 @@ func literal(f *formula.Formula, numbers []float64) Value {
 		}
 	}
 
-	return Value{f.Append(&formula.Node{Op: formula.Literal, Values: numbers, Length: len(numbers)})}
+	return Value{node: f.Append(&formula.Node{Op: formula.Literal, Values: numbers, Length: len(numbers)})}
 }
 
 func checkLength(length int) {
@@ -166,7 +172,7 @@ func combine(n *formula.Node, operands ...Value) Value {
 		n.Operands = append(n.Operands, operand.node)
 		n.Place = commonPlace(n.Place, operand.node.Place)
 	}
-	return Value{f.Append(n)}
+	return Value{node: f.Append(n)}
 }
 
 func commonPlace(a, b formula.Place) formula.Place {

@@ -3,6 +3,7 @@ package toolchain
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/bits"
 	"slices"
@@ -49,6 +50,10 @@ func analyse(
 		return file, nil
 	}
 	warnings := overflows(ranges, m, plans[0].Compiled.FactorMax)
+	if o.planned != nil { // Its planner has closer ranges, and has kept all values within them.
+		warnings = nil
+		maps.Copy(a.noise, o.planned.Noise)
+	}
 	if b.Warnings = append(b.Warnings, warnings...); m.Bootstraps() { // It has a range flag instead.
 		a.notef("no blocks: a Brain that bootstraps answers one row at a time")
 		return attachSealed(file, facesOf(plans), a.Program, b)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/registry"
@@ -38,7 +39,7 @@ const (
 // BuildOptions configure [Build].
 type BuildOptions struct {
 	// Dir is the Brain's directory: a manifest.json, and a Go package main, a recipe.txt, a Rust
-	// package or C files.
+	// package or C files. Go code that uses package calc has no manifest.
 	Dir string
 	// NewGuest builds a recipe with the newest guest instead of the one that the directory's report
 	// names. Both guests must give the same answers.
@@ -75,6 +76,9 @@ type BuildOptions struct {
 	chosen []*sealing.Plan
 	// search is nil unless the build chooses the parameter set.
 	search *paramsSearch
+	// planned is nil unless the Brain is written with package calc. sandbox is the one that planned it.
+	planned *planning.Brain
+	sandbox *runtime.Runtime
 	// probe makes [Compile] return a probe instead of the Brain's module.
 	probe bool
 }
@@ -133,6 +137,9 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 		o.Progress = func(string) {}
 	}
 
+	if mayPlanItself(o) {
+		return buildCalc(ctx, o)
+	}
 	if lacksParams(path) {
 		return buildSmallest(ctx, o, path)
 	}
@@ -166,7 +173,15 @@ func build(ctx context.Context, o BuildOptions, path string) (*Built, error) {
 	if err != nil {
 		return nil, err
 	}
+	return buildFrom(ctx, o, read, texts, allowed)
+}
+
+// buildFrom builds a Brain whose sources have been read. allowed is the consent to garbled rows.
+func buildFrom(
+	ctx context.Context, o BuildOptions, read *brainsrc.Brain, texts *about.Section, allowed bool,
+) (*Built, error) {
 	var (
+		manifest = read.Manifest
 		file     []byte
 		first    *fhe.Program
 		programs []BuiltProgram
@@ -176,6 +191,9 @@ func build(ctx context.Context, o BuildOptions, path string) (*Built, error) {
 	code, err := codeOf(ctx, o, manifest)
 	if err == nil {
 		file, first, programs, err = record(ctx, o, code, texts, read)
+	}
+	if err == nil && o.planned != nil && manifest.IsSealed() {
+		err = o.planned.CheckSeal(file)
 	}
 	if err == nil {
 		file, garbling, err = offerGarbling(file, first, read, allowed)
@@ -249,6 +267,9 @@ type code struct {
 }
 
 func codeOf(ctx context.Context, o BuildOptions, m *abi.Manifest) (c code, err error) {
+	if o.planned != nil {
+		return code{module: o.planned.Code}, nil
+	}
 	if o.Module != "" {
 		c.module, err = stripped(o.Module)
 		return c, err

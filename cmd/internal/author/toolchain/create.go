@@ -9,9 +9,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
 	sdk "github.com/cerberus-host/cerberus/sdk-wasm"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
@@ -20,23 +22,15 @@ import (
 // offline. [Build] does not need it for Go or C.
 const sdkFolder = "sdk"
 
+// calcExamples is the folder of the Brains of package calc in the Go SDK's sources.
+const calcExamples = "calc/examples"
+
 // Create generates a directory with a small starter Brain and test rows, ready for [Build]. The
 // Brain is named after the directory, and behaves the same in all languages. Errors wrap
 // [ErrSource] or come from the file system.
 func Create(dir string, language Language) error {
-	full, err := filepath.Abs(dir)
+	name, err := createDirectory(dir)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrSource, err)
-	}
-	name := filepath.Base(full)
-	// It becomes the name of a Go module, too.
-	if !abi.ValidName(name) || strings.ContainsRune(name, ' ') || strings.HasPrefix(name, ".") {
-		return fmt.Errorf("%w: %.80q is not a valid Brain name: use letters, digits, _, . and -",
-			ErrSource, name)
-	}
-	if err := os.Mkdir(dir, dirMode); errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%w: %s already exists: name a new directory", ErrSource, dir)
-	} else if err != nil {
 		return err
 	}
 	example, err := fs.Sub(brain.Sources(), brain.ExampleFolder)
@@ -58,6 +52,55 @@ func Create(dir string, language Language) error {
 	if language != Go {
 		return createForeign(dir, name, language)
 	}
+	return createGoModule(dir, name)
+}
+
+// CreateCalc is like [Create], but generates a clinical score that is written with package calc.
+func CreateCalc(dir string) error {
+	name, err := createDirectory(dir)
+	if err != nil {
+		return err
+	}
+
+	example, err := fs.Sub(brain.Sources(), calcExamples+"/framingham")
+	if err != nil {
+		return err
+	}
+	err = writeTree(dir, example, func(file, text string) string {
+		if file == planning.ChoicesFile {
+			return ""
+		}
+		return strings.Replace(text, `"framingham"`, strconv.Quote(name), 1)
+	})
+	if err != nil {
+		return err
+	}
+	return createGoModule(dir, name)
+}
+
+// createDirectory creates the directory of a new Brain, and returns the Brain's name.
+func createDirectory(dir string) (string, error) {
+	full, err := filepath.Abs(dir)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrSource, err)
+	}
+
+	// It becomes the name of a Go module, too.
+	name := filepath.Base(full)
+	if !abi.ValidName(name) || strings.ContainsRune(name, ' ') || strings.HasPrefix(name, ".") {
+		return "", fmt.Errorf("%w: %.80q is not a valid Brain name: use letters, digits, _, . and -",
+			ErrSource, name)
+	}
+
+	err = os.Mkdir(dir, dirMode)
+	if errors.Is(err, fs.ErrExist) {
+		return "", fmt.Errorf("%w: %s already exists: name a new directory", ErrSource, dir)
+	}
+	return name, err
+}
+
+// createGoModule writes go.mod and the SDK.
+func createGoModule(dir, name string) error {
 	if err := writeSDK(filepath.Join(dir, sdkFolder)); err != nil {
 		return err
 	}

@@ -12,6 +12,9 @@
 // Builds are reproducible: the result depends on the sources, the compiler's version and the SDK,
 // and contains no paths, version control data or build IDs. [Inspect] reports a module's metadata.
 //
+// A Go directory without a manifest is a Brain of package calc. Package planning derives its
+// manifest and model from the compiled code (build_calc.go).
+//
 // If the manifest names no parameter set, [Build] takes the smallest one that passes (params.go).
 // It also warns of rounded constants and fitted series that exceed the tolerance (accuracy.go),
 // which it learns from a second compilation (probe.go).

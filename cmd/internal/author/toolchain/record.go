@@ -35,8 +35,8 @@ type recorded struct {
 func record(
 	ctx context.Context, o BuildOptions, code code, texts *about.Section, b *brainsrc.Brain,
 ) (file []byte, first *fhe.Program, programs []BuiltProgram, err error) {
-	var sandbox *runtime.Runtime
-	if code.known == nil {
+	sandbox := o.sandbox
+	if sandbox == nil && code.known == nil {
 		if sandbox, err = runtime.New(ctx, runtime.Config{Compiler: o.Compiler}); err != nil {
 			return nil, nil, nil, err
 		}

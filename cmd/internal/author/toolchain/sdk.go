@@ -81,7 +81,8 @@ func isFile(path string) bool {
 func writeSDK(dir string) error {
 	err := writeTree(dir, brain.Sources(), func(file, text string) string {
 		// sources.go embeds the files that are omitted here, and no Brain uses it.
-		omitted := strings.HasSuffix(file, "_test.go") || strings.HasPrefix(file, "example/")
+		omitted := strings.HasSuffix(file, "_test.go") || strings.HasPrefix(file, "example/") ||
+			strings.HasPrefix(file, calcExamples+"/")
 		if omitted || file == "sources.go" {
 			return ""
 		}

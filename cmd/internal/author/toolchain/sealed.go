@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/bounds"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -137,7 +138,7 @@ func (c *checker) sealedCosts(m *abi.Manifest, p *CheckedPlan, guestBytes int64)
 	p.DownloadBytes = int64(made.Scheme.AnswerBytes())
 	p.ClientMemoryBytes = guestBytes + planmem.Keys(v.Compiled.Plan) + p.Keys.Bytes + p.UploadBytes
 	p.Rows, p.MemberUS = max(1, made.Scheme.Rows()), p.Work*stepMicroseconds/squeeze.StepWork
-	if len(c.report.Plans) > 0 || c.report.Recipe != nil {
+	if len(c.report.Plans) > 0 || c.report.Recipe != nil || planning.Plans(c.file) {
 		return nil
 	}
 	ranges, err := bounds.Of(v.Program, c.model, nil)

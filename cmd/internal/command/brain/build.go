@@ -17,7 +17,9 @@ sources produce the same bytes, unless the Brain is sealed. The tools that it
 needs depend on the contents of the directory:
 
   Go      A main package with go.mod and manifest.json, as "cerberus brain new"
-          creates. Needs the go command, but no network.
+          creates. Needs the go command, but no network. Code that uses the
+          package calc has no manifest: build plans it, and keeps what it has
+          chosen in choices.json until the sources change.
   Rust    A Cargo.toml. Needs cargo with the target wasm32-unknown-unknown.
   C       Files named *.c. Needs clang with lld.
   Recipe  A recipe.txt, as "cerberus brain import" creates. Needs no compiler.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
@@ -76,6 +77,7 @@ func (s sources) withoutGenerated() sources {
 	rest := maps.Clone(s)
 	for _, name := range []string{
 		"rules_gen.go", "rules_gen.h", "src/rules_gen.rs", "Cargo.lock", toolchain.ReportFile,
+		planning.ChoicesFile,
 	} {
 		delete(rest, name)
 	}

@@ -58,7 +58,7 @@ func (r Results) compute(n *Node, steps int) []interval.Interval {
 		}
 		return []interval.Interval{sum}
 
-	case Between, Mixture:
+	case Require, Mixture:
 		clamped := slices.Clone(first)
 		for i := range clamped {
 			clamped[i] = clamped[i].Clamp(r.limits(n, i))
@@ -70,9 +70,9 @@ func (r Results) compute(n *Node, steps int) []interval.Interval {
 	}
 }
 
-// limits returns the range in which element i of a Between or a Mixture lies.
+// limits returns the range in which element i of a Require or a Mixture lies.
 func (r Results) limits(n *Node, i int) interval.Interval {
-	if n.Op == Between {
+	if n.Op == Require {
 		return n.Limits
 	}
 
@@ -135,6 +135,8 @@ func (n *Node) Apply(a, b interval.Interval, steps int) interval.Interval {
 		return a.Rising(step)
 	case Round:
 		return a.Rising(math.Round)
+	case Floor:
+		return a.Rising(math.Floor)
 	default:
 		return a.Sampled(n.Function, steps)
 	}

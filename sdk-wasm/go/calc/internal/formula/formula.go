@@ -75,8 +75,8 @@ const (
 	Given
 	Encrypt
 	Decrypt
-	// Between is its operand, which must lie within the node's Limits.
-	Between
+	// Require is its operand, which must lie within the node's Limits.
+	Require
 	// Condition is its operand, whose range must lie within 0 and 1.
 	Condition
 	// Mixture is its first operand, which is known to lie between the others.
@@ -103,6 +103,7 @@ const (
 	// Step is the smooth step that is within 0.001 of 0 at -1, and of 1 at 1.
 	Step
 	Round
+	Floor
 	// Map applies the node's Function.
 	Map
 )
@@ -125,7 +126,7 @@ type Node struct {
 
 	Values []float64
 	Field  *Field
-	// Limits is the range of a Between, or the declared range of a secret Literal.
+	// Limits is the range of a Require, or the declared range of a secret Literal.
 	Limits interval.Interval
 	Start  int
 	// Accuracy is the largest error that a Decrypt allows.

@@ -24,12 +24,12 @@ func (f *Formula) Ranges() Results {
 			if !r.Finite() {
 				FailAt(n.Site, ranges.whyUndefined(n, i))
 			}
-			if n.Op == Between {
+			if n.Op == Require {
 				ranges.checkOverlap(n, i)
 			}
 			if n.Op == Condition && (r.Low < 0 || r.High > 1) {
-				FailAt(n.Site, "the condition can be "+r.String()+", but must lie from 0 to 1; compare "+
-					"the value with AtLeast or Above")
+				FailAt(n.Site, "the condition can be "+r.String()+", but must lie from 0 to 1; use a "+
+					"comparison such as IsAbove, and Max for \"or\"")
 			}
 		}
 	}
@@ -43,14 +43,14 @@ func (f *Formula) TableRanges() Results {
 	ranges := f.Evaluate(f.Nodes, rangeSteps, anyRequest)
 
 	for _, n := range f.Nodes {
-		if n.Op != Between || !n.Secret {
+		if n.Op != Require || !n.Secret {
 			continue
 		}
 
 		reach := Hull(ranges[n.Operands[0].ID])
 		if !n.Limits.Contains(reach) {
 			FailAt(n.Site, "with the secret table, this value can be "+reach.String()+
-				"; widen the range in Between, or narrow those of the inputs")
+				"; widen the range in Require, or narrow those of the inputs")
 		}
 	}
 	return ranges
@@ -85,8 +85,8 @@ func (r Results) checkOverlap(n *Node, i int) {
 }
 
 func (r Results) whyUndefined(n *Node, i int) string {
-	const fix = "; narrow the ranges of the inputs, limit the value with Max or Min, or state its " +
-		"range with Between"
+	const fix = "; narrow the ranges of the inputs, Clamp the value, or use the result of Require, " +
+		"which refuses such requests; an If does not help, because it computes both options"
 	if !n.Op.Elementwise() {
 		return "this value can exceed the largest 64-bit float" + fix
 	}

@@ -53,10 +53,10 @@ func (r Reading) Leaf(n *Node) []interval.Interval {
 	}
 }
 
-// CheckBetween refuses a request that takes the operand of an evaluated Between out of its range.
-func (r Results) CheckBetween(nodes []*Node) error {
+// CheckRequired refuses a request that takes the operand of an evaluated Require out of its range.
+func (r Results) CheckRequired(nodes []*Node) error {
 	for _, n := range nodes {
-		if n.Op != Between {
+		if n.Op != Require {
 			continue
 		}
 
@@ -69,8 +69,8 @@ func (r Results) CheckBetween(nodes []*Node) error {
 	return nil
 }
 
-// OutOfRange returns the refusal of a request for which a node leaves its range. It names fields
-// and not lines, because the client's user reads it.
+// OutOfRange returns the refusal of a request for which a node leaves its range. It names the
+// fields for a client's user, and the line only in the author's test.
 func OutOfRange(n *Node, value, limits interval.Interval) error {
 	var names []string
 	for _, source := range n.Formula.Reach([]*Node{n}, nil) {
@@ -78,6 +78,11 @@ func OutOfRange(n *Node, value, limits interval.Interval) error {
 			names = append(names, source.Field.Name)
 		}
 	}
-	return errors.New("the formula accepts " + limits.String() + " for a value that is " +
-		value.String() + " here; it is computed from " + strings.Join(names, ", "))
+
+	text := "the formula accepts " + limits.String() + " for a value that is " + value.String() +
+		" here; it is computed from " + strings.Join(names, ", ")
+	if n.Site != nil {
+		text = n.Site.String() + ": " + text + "; to move it into the range instead, use Clamp"
+	}
+	return errors.New(text)
 }

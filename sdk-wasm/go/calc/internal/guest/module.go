@@ -52,7 +52,7 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 		return err
 	}
 
-	limits := f.Select(func(n *formula.Node) bool { return n.Op == formula.Between && !n.Secret })
+	limits := f.Select(func(n *formula.Node) bool { return n.Op == formula.Require && !n.Secret })
 	roots := limits
 	for _, input := range plan.Inputs {
 		roots = append(roots, f.Nodes[input.Node])
@@ -64,7 +64,7 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 		return err
 	}
 	results := f.Evaluate(f.Reach(roots, nil), 0, reading.Leaf)
-	if err := results.CheckBetween(limits); err != nil {
+	if err := results.CheckRequired(limits); err != nil {
 		return err
 	}
 

@@ -11,8 +11,6 @@ import (
 )
 
 const (
-	// variantsMax is a manifest's limit on the combinations of public arguments.
-	variantsMax = 64
 	// bytesPerNumber is how many bytes of the response each number of the input vector carries.
 	bytesPerNumber = 3
 	// repeatsMax is how often the function is run again to see whether it is stable. Go starts a small
@@ -69,23 +67,8 @@ type planner struct {
 	missing string
 }
 
-// trace runs the function for one combination of public arguments, and returns their values. In the
-// order of the combinations, the first public field varies fastest.
-func (p *planner) trace(variant int, locate bool) (*formula.Formula, []string) {
-	var values []string
-	source := Source{
-		Locate: locate,
-		Table:  p.table,
-		Public: func(field *formula.Field) string {
-			value := field.Values[variant%len(field.Values)]
-			variant /= len(field.Values)
-			values = append(values, value)
-			return value
-		},
-	}
-
-	f := p.module.Trace(source)
-	return f, values
+func (p *planner) trace(public func(*formula.Field) string) *formula.Formula {
+	return p.module.Trace(Source{Locate: true, Table: p.table, Public: public})
 }
 
 func (p *planner) table(file string) string {
@@ -99,29 +82,13 @@ func (p *planner) table(file string) string {
 
 // describe checks all variants, and reports what they have in common.
 func (p *planner) describe() string {
-	first, _ := p.trace(0, true)
-	p.checkStable(first)
+	variants := formula.Variants(p.trace)
+	p.checkStable(variants[0])
 
-	count := 1
 	var publicNames []string
-	for _, field := range first.Fields {
-		if !field.Public {
-			continue
-		}
-
+	for _, field := range variants[0].PublicFields() {
 		publicNames = append(publicNames, field.Name)
-		if count *= len(field.Values); count > variantsMax {
-			formula.FailAt(field.Site, "the public fields have more than "+strconv.Itoa(variantsMax)+
-				" combinations; use b.Category for some")
-		}
 	}
-
-	variants := []*formula.Formula{first}
-	for variant := 1; variant < count; variant++ {
-		f, _ := p.trace(variant, true)
-		variants = append(variants, f)
-	}
-	formula.CheckVariants(variants)
 
 	var tables strings.Builder
 	for _, t := range distinctTables(variants) {
@@ -141,7 +108,8 @@ func (p *planner) checkStable(first *formula.Formula) {
 	}
 
 	for range min(repeatsMax, 1+(1<<19)/bytes) {
-		if f, _ := p.trace(0, false); f.Fingerprint() != first.Fingerprint() {
+		f := p.module.Trace(Source{Table: p.table, Public: formula.Variant(0)})
+		if f.Fingerprint() != first.Fingerprint() {
 			formula.FailAt(first.Site, "the function declares something else in each run; range over a "+
 				"slice instead of a map, and use no random numbers and no global state")
 		}
@@ -168,9 +136,15 @@ func (p *planner) plan() string {
 	}
 
 	variant := p.number("variant")
-	f, values := p.trace(variant, true)
+	f := p.trace(formula.Variant(variant))
 	result := lower.Lower(f, choices, p.number("reveal") != 0)
 	result.Plan.Tensor = variant
+
+	var values []string
+	valueOf := formula.Variant(variant)
+	for _, field := range f.PublicFields() {
+		values = append(values, valueOf(field))
+	}
 
 	var constants []byte
 	for _, constant := range result.Constants {

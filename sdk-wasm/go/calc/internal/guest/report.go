@@ -37,6 +37,7 @@ func describeBrain(variants []*formula.Formula) string {
 		}),
 		"labels", array(labels, quote),
 		"tables", array(distinctTables(variants), describeTable),
+		"warnings", array(formula.Warnings(variants), quote),
 		"variants", strconv.Itoa(len(variants)),
 		"sampled", strconv.FormatBool(slices.ContainsFunc(variants, (*formula.Formula).Sampled)),
 	)
@@ -80,10 +81,8 @@ func describeTable(t *formula.Table) string {
 // describePlan returns the JSON of one lowered variant.
 func describePlan(f *formula.Formula, publicValues []string, result *lower.Result) string {
 	var arguments []string
-	for _, field := range f.Fields {
-		if field.Public {
-			arguments = append(arguments, field.Name, quote(publicValues[len(arguments)/2]))
-		}
+	for i, field := range f.PublicFields() {
+		arguments = append(arguments, field.Name, quote(publicValues[i]))
 	}
 
 	var inputs []string

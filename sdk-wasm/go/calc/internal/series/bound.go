@@ -99,7 +99,7 @@ func (b *bounder) visit(t float64) node {
 }
 
 func (b *bounder) cover(left, right node, halvings int) {
-	// Between two nodes, the series leaves their chord by no more than this.
+	// Require two nodes, the series leaves their chord by no more than this.
 	width := right.t - left.t
 	sag := b.curvature * width * width / 8
 

@@ -11,8 +11,10 @@ import (
 
 // A Table has named rows of equally many finite numbers.
 type Table struct {
-	Names []string
-	Rows  [][]float64
+	// Columns has the header's name for each column of numbers, and Names that of each row.
+	Columns []string
+	Names   []string
+	Rows    [][]float64
 }
 
 // Parse reads a header, and then rows of a name and numbers, separated by commas.
@@ -20,7 +22,6 @@ func Parse(text string) (*Table, error) {
 	text = strings.TrimPrefix(text, "\ufeff")
 
 	t := new(Table)
-	var header []string
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" {
@@ -30,10 +31,10 @@ func Parse(text string) (*Table, error) {
 		cells, err := split(line)
 		switch {
 		case err != nil:
-		case header == nil:
-			header, err = cells, checkHeader(cells)
+		case t.Columns == nil:
+			t.Columns, err = cells[1:], checkHeader(cells)
 		default:
-			err = t.addRow(cells, len(header))
+			err = t.addRow(cells)
 		}
 		if err != nil {
 			return nil, errors.New("line " + strconv.Itoa(i+1) + " " + err.Error())
@@ -69,7 +70,8 @@ func checkHeader(cells []string) error {
 	return errors.New("has numbers, but must be a header; begin the file with one such as name,x0,x1")
 }
 
-func (t *Table) addRow(cells []string, columns int) error {
+func (t *Table) addRow(cells []string) error {
+	columns := 1 + len(t.Columns)
 	if len(cells) != columns {
 		return errors.New("has " + strconv.Itoa(len(cells)) + " cells, but the header has " +
 			strconv.Itoa(columns))
@@ -125,13 +127,17 @@ func unquote(cell string) string {
 
 // StandIn returns the text of a table with the same names and shape, whose numbers are all v.
 func (t *Table) StandIn(v float64) string {
-	columns := len(t.Rows[0])
-	numbers := strings.Repeat(","+strconv.FormatFloat(v, 'g', -1, 64), columns)
+	numbers := strings.Repeat(","+strconv.FormatFloat(v, 'g', -1, 64), len(t.Columns))
 
 	var text strings.Builder
-	text.WriteString("name" + strings.Repeat(",x", columns) + "\n")
+	text.WriteString("name")
+	for _, column := range t.Columns {
+		text.WriteString("," + quote(column))
+	}
 	for _, name := range t.Names {
-		text.WriteString(`"` + strings.ReplaceAll(name, `"`, `""`) + `"` + numbers + "\n")
+		text.WriteString("\n" + quote(name) + numbers)
 	}
 	return text.String()
 }
+
+func quote(cell string) string { return `"` + strings.ReplaceAll(cell, `"`, `""`) + `"` }

@@ -1,0 +1,242 @@
+package planning
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/nativerun"
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+)
+
+// million is the error_ppm of an error as large as the bound.
+const million = 1_000_000
+
+// A layout is what the planner is told for one combination of public arguments.
+type layout struct {
+	// Degrees has the degree of each series.
+	Degrees []int `json:"degrees"`
+	// Gain is the size of the registers, and Boost spends a level on more precise sums.
+	Gain  int  `json:"gain"`
+	Boost bool `json:"boost"`
+}
+
+// A candidate is the planner's result for one layout.
+type candidate struct {
+	Arguments map[string]string `json:"arguments"`
+	Inputs    []abi.Input       `json:"inputs"`
+	Outputs   []output          `json:"outputs"`
+	Series    []series          `json:"series"`
+	Tensor    string            `json:"tensor"`
+	Frac      int               `json:"frac"`
+	Steps     []step            `json:"steps"`
+
+	layout layout
+	// stored is the plan for the module, and constants the content of the tensor.
+	stored, constants string
+}
+
+// An output is a call of Decrypt.
+type output struct {
+	Name     string `json:"name"`
+	Length   int    `json:"length"`
+	Bound    int    `json:"bound"`
+	Register int    `json:"register"`
+	Site     string `json:"site"`
+	// Accuracy is the error that the author accepts. Unit is what a difference of 1 in the output is
+	// for the author.
+	Accuracy float64 `json:"accuracy"`
+	Unit     float64 `json:"unit"`
+	// Errors add up to the output's distance from the formula: that of rounding, and of each series.
+	Errors []float64 `json:"errors"`
+}
+
+type series struct {
+	Site   string `json:"site"`
+	Degree int    `json:"degree"`
+}
+
+type step struct {
+	Op     string `json:"op"`
+	A      int    `json:"a"`
+	B      int    `json:"b"`
+	Offset int    `json:"offset"`
+	Count  int    `json:"count"`
+}
+
+// plan returns the candidate for a layout. Unless reveal is set, the planner does not see the
+// secret tables, and the constants are the largest that any such tables could give.
+func (p planner) plan(
+	ctx context.Context, d *description, variant int, l layout, reveal bool,
+) (*candidate, error) {
+	request := maps.Clone(d.publicTables)
+	request["reveal"], request["boost"] = "0", "0"
+	if reveal {
+		maps.Copy(request, d.realTables)
+		request["reveal"] = "1"
+	}
+	if l.Boost {
+		request["boost"] = "1"
+	}
+	request["variant"] = strconv.Itoa(variant)
+	request["gain"] = strconv.Itoa(l.Gain)
+	request["degrees"] = strings.Trim(fmt.Sprint(l.Degrees), "[]")
+
+	response, err := p.ask(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	return parseCandidate(response, l)
+}
+
+func parseCandidate(response entries, l layout) (*candidate, error) {
+	c := &candidate{layout: l, stored: response["stored"], constants: response["constants"]}
+	if json.Unmarshal([]byte(response["report"]), c) != nil || !c.wellFormed() {
+		return nil, errResponse
+	}
+
+	c.layout.Degrees = make([]int, len(c.Series))
+	for i, s := range c.Series {
+		c.layout.Degrees[i] = s.Degree
+	}
+	return c, nil
+}
+
+// wellFormed checks every index, so that only the host's own checks remain.
+func (c *candidate) wellFormed() bool {
+	isStep := func(index int) bool { return index >= 0 && index < len(c.Steps) }
+
+	for _, s := range c.Steps {
+		operands := isStep(s.A) && (s.Count > 0 || isStep(s.B))
+		if !operands || s.Op == "input" && s.A >= len(c.Inputs) || s.Op == "matvec" && s.B < 1 {
+			return false
+		}
+	}
+
+	for _, o := range c.Outputs {
+		if !isStep(o.Register) || o.Bound < 1 || len(o.Errors) > len(c.Series)+1 {
+			return false
+		}
+	}
+	return len(c.Outputs) > 0
+}
+
+// errorPPM returns the error of constants and series as a manifest states it. It is a float because
+// it may be too large for one. A sealed Brain's is coarse, as in an import.
+func (o output) errorPPM(sealed bool) float64 {
+	var total float64
+	for _, part := range o.Errors {
+		total += part
+	}
+
+	ppm := total / float64(o.Bound) * million
+	if sealed {
+		ppm = sealing.Coarse(ppm)
+	}
+	return max(math.Ceil(ppm), 1)
+}
+
+// fitError returns the stated error of constants and series, in the author's unit.
+func (o output) fitError(sealed bool) float64 {
+	return o.errorPPM(sealed) / million * float64(o.Bound) * o.Unit
+}
+
+// addTo adds the candidate's vectors and tensor to a manifest, and returns the model with its
+// constants.
+func (c *candidate) addTo(m *abi.Manifest, model []byte, sealed bool) []byte {
+	for _, input := range c.Inputs {
+		input.Packing, input.When = abi.PackSlots, c.when()
+		m.Inputs = append(m.Inputs, input)
+	}
+	for _, o := range c.Outputs {
+		m.Outputs = append(m.Outputs, abi.Output{
+			Name: o.Name, Length: o.Length, Bound: o.Bound, When: c.when(),
+			ErrorPPM: int(min(o.errorPPM(sealed), million)),
+		})
+	}
+	if c.constants == "" {
+		return model
+	}
+
+	if m.Model == nil {
+		m.Model = new(abi.Model)
+	}
+	m.Model.Tensors = append(m.Model.Tensors, abi.Tensor{
+		Name: c.Tensor, Type: abi.Int64, Offset: int64(len(model)), Frac: c.Frac,
+		Shape: []int{len(c.constants) / abi.Int64.Size()},
+	})
+
+	model = append(model, c.constants...)
+	m.Model.Digest, m.Model.Bytes = abi.SumDigest(model), int64(len(model))
+	return model
+}
+
+func (c *candidate) when() map[string]string {
+	if len(c.Arguments) == 0 {
+		return nil
+	}
+	return c.Arguments
+}
+
+// program records the candidate's Program, as its module would. That saves loading a module for
+// each candidate; the build runs the real one in the end.
+func (c *candidate) program(m *abi.Manifest) (*fhe.Program, error) {
+	return nativerun.Infer(replay{candidate: c}, abi.Digest{}, m, nil)
+}
+
+// replay is a Brain whose infer follows a candidate's steps.
+type replay struct {
+	brain.Brain
+
+	candidate *candidate
+}
+
+// Infer implements [brain.Brain].
+func (r replay) Infer(g *brain.Graph) error {
+	c := r.candidate
+	registers := make([]brain.Vector, len(c.Steps))
+	for i, s := range c.Steps {
+		a, b := registers[s.A], brain.Vector{}
+		if s.Count > 0 {
+			b = g.Model(c.Tensor, s.Offset, s.Count)
+		} else {
+			b = registers[s.B]
+		}
+
+		switch s.Op {
+		case "input":
+			registers[i] = g.Input(c.Inputs[s.A].Name)
+		case "add", "shift":
+			registers[i] = g.Add(a, b)
+		case "mul":
+			registers[i] = g.Mul(a, b)
+		case "mul_plain":
+			registers[i] = g.MulPlain(a, b)
+		case "dot":
+			registers[i] = g.Dot(a, b)
+		case "matvec":
+			registers[i] = g.MatVec(b, a, s.B, s.Count/s.B)
+		case "chebyshev":
+			registers[i] = g.Chebyshev(a, b, -1, 1, 0)
+		default:
+			return errResponse
+		}
+	}
+
+	for _, o := range c.Outputs {
+		g.Output(o.Name, registers[o.Register])
+	}
+	return nil
+}
+
+// sameProgram reports whether two layouts have led to the same steps and constants.
+func (c *candidate) sameProgram(other *candidate) bool {
+	return c.stored == other.stored && c.constants == other.constants
+}

@@ -1,0 +1,186 @@
+package planning
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+)
+
+// tablesMax bounds the files that a function may read.
+const tablesMax = 64
+
+// A description is what a Brain's function declares for all public arguments.
+type description struct {
+	Name        string        `json:"name"`
+	Version     string        `json:"version"`
+	IntendedUse string        `json:"intended_use"`
+	LimitsOfUse string        `json:"limits_of_use"`
+	Fields      []field       `json:"fields"`
+	Numbers     []number      `json:"numbers"`
+	Labels      []string      `json:"labels"`
+	Tables      []tableReport `json:"tables"`
+	Warnings    []string      `json:"warnings"`
+	// Variants counts the combinations of public arguments.
+	Variants int  `json:"variants"`
+	Sampled  bool `json:"sampled"`
+
+	// stored is the module's data, without tables and plans.
+	stored string
+	// realTables has the files. publicTables has stand-ins in place of the secret ones.
+	realTables, publicTables entries
+}
+
+type field struct {
+	abi.Field
+
+	Min  *float64 `json:"min"`
+	Max  *float64 `json:"max"`
+	Unit string   `json:"unit"`
+}
+
+type number struct {
+	Name string `json:"name"`
+	Unit string `json:"unit"`
+}
+
+type tableReport struct {
+	File    string  `json:"file"`
+	Secret  bool    `json:"secret"`
+	Min     float64 `json:"min"`
+	Max     float64 `json:"max"`
+	Numbers int     `json:"numbers"`
+}
+
+// describe runs the function until it has all the tables that it asks for.
+func (p planner) describe(
+	ctx context.Context, readTable func(file string) ([]byte, error),
+) (*description, error) {
+	tables := make(entries)
+	for range tablesMax + 1 {
+		response, err := p.ask(ctx, tables)
+		file, missing := response["missing"]
+		if !missing && err != nil {
+			return nil, err
+		}
+		if !missing {
+			return parseDescription(response, tables)
+		}
+
+		if !filepath.IsLocal(file) {
+			return nil, fmt.Errorf("%w; name a file inside the Brain's directory", err)
+		}
+		text, cause := readTable(file)
+		if cause != nil {
+			return nil, fmt.Errorf("%w: %w", err, cause)
+		}
+		tables[tablePrefix+file] = string(text)
+	}
+	return nil, fmt.Errorf("the function reads more than %d tables; merge some", tablesMax)
+}
+
+func parseDescription(response, tables entries) (*description, error) {
+	d := &description{stored: response["stored"], realTables: tables}
+	if json.Unmarshal([]byte(response["report"]), d) != nil {
+		return nil, errResponse
+	}
+	if d.Variants < 1 || d.Variants > abi.PublicCombinationsMax {
+		return nil, errResponse
+	}
+
+	var err error
+	d.publicTables, err = parseEntries(response["tables"])
+	return d, err
+}
+
+func (d *description) sealed() bool {
+	return slices.ContainsFunc(d.Tables, func(t tableReport) bool { return t.Secret })
+}
+
+// manifest returns the part of the manifest that depends on no choice.
+func (d *description) manifest() *abi.Manifest {
+	m := &abi.Manifest{
+		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: d.Name, Version: d.Version,
+		IntendedUse: d.IntendedUse, LimitsOfUse: d.LimitsOfUse, Task: abi.TaskRegress,
+		Answer: abi.Answer{Errors: abi.ErrorsBounded},
+	}
+	if d.Sampled {
+		m.Answer.Errors = abi.ErrorsSampled
+	}
+	if len(d.Labels) > 0 {
+		m.Task, m.Answer.Labels = abi.TaskClassify, d.Labels
+	}
+
+	for _, f := range d.Fields {
+		m.Request = append(m.Request, f.Field)
+	}
+	for _, n := range d.Numbers {
+		m.Answer.Numbers = append(m.Answer.Numbers, n.Name)
+	}
+	return m
+}
+
+// errRangeInAbout keeps a range from being declared in two places, of which clients would check both.
+var errRangeInAbout = errors.New("the code declares the ranges of a Brain of package calc")
+
+// texts adds the ranges and units from the code to the author's own texts, which may be nil. They
+// go into every language, and a translated unit stays.
+func (d *description) texts(own *about.Section) (*about.Section, error) {
+	section := &about.Section{About: about.Version, Languages: map[string]about.Text{"en": {}}}
+	if own != nil {
+		section = own
+	}
+
+	for _, tag := range slices.Sorted(maps.Keys(section.Languages)) {
+		text := section.Languages[tag]
+		if err := d.addInputs(&text); err != nil {
+			return nil, err
+		}
+		d.addUnits(&text)
+		section.Languages[tag] = text
+	}
+	return section, nil
+}
+
+func (d *description) addInputs(text *about.Text) error {
+	if text.Inputs == nil {
+		text.Inputs = make(map[string]about.Input)
+	}
+
+	for _, f := range d.Fields {
+		input := text.Inputs[f.Name]
+		if input.Min != nil || input.Max != nil || input.Advisory || input.Missing != nil {
+			return fmt.Errorf("%w; remove min, max, advisory and missing of %q from about.json",
+				errRangeInAbout, f.Name)
+		}
+		if f.Min == nil {
+			continue
+		}
+
+		input.Min, input.Max = f.Min, f.Max
+		if input.Unit == "" {
+			input.Unit = f.Unit
+		}
+		text.Inputs[f.Name] = input
+	}
+	return nil
+}
+
+func (d *description) addUnits(text *about.Text) {
+	if text.Numbers == nil {
+		text.Numbers = make(map[string]about.Number)
+	}
+
+	for _, n := range d.Numbers {
+		if described := text.Numbers[n.Name]; described.Unit == "" && n.Unit != "" {
+			described.Unit = n.Unit
+			text.Numbers[n.Name] = described
+		}
+	}
+}

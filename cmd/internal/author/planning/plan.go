@@ -1,0 +1,266 @@
+package planning
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/wasmdata"
+)
+
+// Sources are what a Brain is planned from.
+type Sources struct {
+	// Code is the compiled module, for which [Plans] is true.
+	Code []byte
+	// ReadTable returns the text of a file in the Brain's directory.
+	ReadTable func(file string) ([]byte, error)
+	// Choices is the content of the [ChoicesFile], or nil.
+	Choices []byte
+}
+
+// A Brain is a planned Brain.
+type Brain struct {
+	// Code is the module with its plans, and without a manifest.
+	Code     []byte
+	Manifest *abi.Manifest
+	// Model is nil if the Program has no constants.
+	Model []byte
+	// Choices is the new content of the [ChoicesFile], or nil if the old one was followed.
+	Choices []byte
+	// Notes state the accuracy that was reached, and what a seal reveals.
+	Notes, Warnings []string
+
+	// Blocks reports whether a sealed Brain is accurate enough for blocks of rows.
+	Blocks bool
+	// Noise is the least noise that a sealed Brain should state for each output. It is that of the
+	// largest numbers which the tables may have, and so says nothing about the real ones.
+	Noise map[string]float64
+
+	description *description
+	// stored is the data for the module.
+	stored string
+	// outputs are those of a sealed Brain.
+	outputs []output
+}
+
+// Plan plans a Brain in the sandbox. A fault in the author's function is a [*MistakeError].
+func Plan(ctx context.Context, sandbox *runtime.Runtime, sources Sources) (*Brain, error) {
+	p, err := loadPlanner(ctx, sandbox, sources.Code)
+	if err != nil {
+		return nil, err
+	}
+
+	b, err := p.planBrain(ctx, sources)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(b.stored) >= storedBytesMax {
+		return nil, fmt.Errorf("the plans and public tables take %d bytes, and a module has room for %d; "+
+			"use shorter vectors, or fewer public values", len(b.stored), storedBytesMax-1)
+	}
+	b.Code, err = wasmdata.Put(sources.Code, mark, []byte(b.stored))
+	return b, err
+}
+
+// Texts adds the ranges and units of the code to the texts of an about.json, which may be nil.
+func (b *Brain) Texts(own *about.Section) (*about.Section, error) { return b.description.texts(own) }
+
+func (p planner) planBrain(ctx context.Context, sources Sources) (*Brain, error) {
+	d, err := p.describe(ctx, sources.ReadTable)
+	if err != nil {
+		return nil, err
+	}
+
+	digest := sourcesDigest(sources.Code, d)
+	chosen, err := parseChoices(sources.Choices, digest, d)
+	if err != nil {
+		return nil, err
+	}
+
+	if chosen != nil {
+		trials, err := p.follow(ctx, d, chosen)
+		if err != nil {
+			return nil, staleChoices(err)
+		}
+		return p.assemble(ctx, d, chosen, trials)
+	}
+
+	chosen, trials, err := p.choose(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	chosen.Sources = digest
+
+	b, err := p.assemble(ctx, d, chosen, trials)
+	if err != nil {
+		return nil, err
+	}
+	b.Choices, err = chosen.file()
+	return b, err
+}
+
+// choose searches a layout for each combination of public arguments.
+func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial, error) {
+	sets := parameterSets()
+	trials := make([]*trial, d.Variants)
+
+	// All share one parameter set, so the earlier ones are searched again when one needs a larger set.
+	for variant := 0; variant < d.Variants; variant++ {
+		s := &search{planner: p, description: d, variant: variant, sets: sets}
+		t, err := s.run(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+
+		trials[variant] = t
+		larger := t.manifest.Params != sets[0]
+		sets = sets[slices.Index(sets, t.manifest.Params):]
+		if larger && variant > 0 {
+			variant = -1
+		}
+	}
+
+	first := trials[0]
+	c := &choices{
+		Choices: choicesVersion, Params: sets[0], ToleranceBits: first.toleranceBits,
+		Compiler: string(first.compiler.For(first.program)),
+	}
+	for _, t := range trials {
+		c.ToleranceBits = min(c.ToleranceBits, t.toleranceBits)
+		c.Layouts = append(c.Layouts, t.layout)
+	}
+	if !d.sealed() {
+		return c, trials, nil
+	}
+
+	var err error
+	if c.Blocks, err = first.addBlock(); err != nil {
+		return nil, nil, err
+	}
+	err = first.coarsen()
+	c.AnswerBits = first.seal.answerBits
+	return c, trials, err
+}
+
+var errInaccurate = errors.New("its choices do not reach the accuracy")
+
+// follow judges stored choices again, with the compiler that they name, since a file can be edited.
+func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([]*trial, error) {
+	var trials []*trial
+	for variant, l := range chosen.Layouts {
+		c, err := p.plan(ctx, d, variant, l, false)
+		if err != nil {
+			return nil, err
+		}
+
+		t, err := c.priceWith(d, chosen.Params)
+		if err != nil {
+			return nil, err
+		}
+		t.compiler = squeeze.Version(chosen.Compiler)
+		if err := t.judge(d.sealed()); err != nil {
+			return nil, err
+		}
+
+		if d.sealed() {
+			err = t.followSeal(chosen)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !t.passes() || chosen.ToleranceBits > t.toleranceBits {
+			return nil, errInaccurate
+		}
+		trials = append(trials, t)
+	}
+	return trials, nil
+}
+
+// assemble returns the Brain for judged trials, without its code.
+func (p planner) assemble(
+	ctx context.Context, d *description, chosen *choices, trials []*trial,
+) (*Brain, error) {
+	b := &Brain{Manifest: d.manifest(), description: d, stored: d.stored + d.publicTables.text()}
+	b.Warnings = d.Warnings
+	m := b.Manifest
+	m.Params, m.ToleranceBits = chosen.Params, chosen.ToleranceBits
+
+	for variant, t := range trials {
+		c, err := p.reveal(ctx, d, variant, t.candidate)
+		if err != nil {
+			return nil, err
+		}
+
+		b.stored += c.stored
+		b.Model = c.addTo(m, b.Model, d.sealed())
+		b.Notes = append(b.Notes, t.summary()...)
+	}
+
+	if err := mergeVectors(m, len(trials)); err != nil {
+		return nil, err
+	}
+
+	if d.Sampled {
+		b.Notes = append(b.Notes, "the error of Map is only sampled, and every answer says so; named "+
+			"operations have true bounds")
+	}
+	if d.sealed() {
+		t := trials[0]
+		m.Model.Sealed = &abi.Sealed{AnswerBits: chosen.AnswerBits}
+		m.CheckedBy = abi.CheckRerun
+		b.Blocks, b.Noise, b.outputs = chosen.Blocks, t.seal.noise, t.Outputs
+		b.Notes = append(b.Notes, d.disclosures(t)...)
+	}
+	return b, m.Check()
+}
+
+var errLeak = errors.New("the plan depends on the numbers of a secret table; the function must " +
+	"declare the same for any of them")
+
+// reveal returns a candidate with the constants of the real tables.
+func (p planner) reveal(
+	ctx context.Context, d *description, variant int, standIn *candidate,
+) (*candidate, error) {
+	if !d.sealed() {
+		return standIn, nil
+	}
+
+	revealed, err := p.plan(ctx, d, variant, standIn.layout, true)
+	if err != nil {
+		return nil, err
+	}
+
+	c := *standIn
+	c.constants = revealed.constants
+	if !c.sameProgram(revealed) {
+		return nil, errLeak
+	}
+	return &c, nil
+}
+
+// summary states the accuracy of each output.
+func (t *trial) summary() []string {
+	var degrees []string
+	for _, s := range t.Series {
+		degrees = append(degrees, fmt.Sprintf("degree %d at %s", s.Degree, s.Site))
+	}
+
+	means := t.manifest.Params
+	if degrees != nil {
+		means += "; " + strings.Join(degrees, ", ")
+	}
+
+	var notes []string
+	for i, o := range t.Outputs {
+		notes = append(notes, fmt.Sprintf("%s%s: within %s of the exact formula, and %g was asked (%s)",
+			o.Site, t.where(), roundedUp(t.totalError(i)), o.Accuracy, means))
+	}
+	return notes
+}
