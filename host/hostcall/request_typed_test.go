@@ -71,7 +71,8 @@ func TestGuestReadsArraysAndBooleans(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := hostcall.NewEncode(abi.Digest{}, typedManifest(), abi.Args{{Name: "mode", Value: "plain"}}, req)
+		args := abi.Args{{Name: "mode", Value: "plain"}}
+		run, err := hostcall.NewEncode(abi.Digest{}, typedManifest(), args, req)
 		if err != nil {
 			t.Fatal(err)
 		}
