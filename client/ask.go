@@ -46,8 +46,8 @@ type Result struct {
 	Timings         Timings           `json:"timings_ms"`
 	// Version is the author's name for the module, from its manifest.
 	Version string `json:"version,omitempty"`
-	// Precision is nil unless the Brain is sealed, or the answer was verified or rerun by the call
-	// that asked for it.
+	// Precision is nil unless the Brain is sealed or declares its own error, or the answer was
+	// verified or rerun by the call that asked for it.
 	Precision *Precision `json:"precision,omitempty"`
 	// Engine and Gas are the FHE engine and the task's gas, as reported by the node. If the
 	// attestation is verified, the node has signed both.

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -33,6 +34,8 @@ type derived struct {
 	key planKey
 	// fits is set once [Brain.checkMemory] has passed.
 	fits bool
+	// honest caches [Brain.honestBounds].
+	honest atomic.Pointer[map[string]float64]
 }
 
 // planKey identifies one of a Brain's Plans.

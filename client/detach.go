@@ -196,12 +196,36 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 	if receipt.Refused != "" {
 		err = fmt.Errorf("%w: %s", ErrRefused, base.Clean(receipt.Refused))
 	}
-	r.Answer, err = b.decode(ctx, &encoded{derived: d, args: args}, values, err)
-	if err == nil {
-		r.Notices = append(r.Notices, b.guessNotices(values)...)
-	}
+	err = b.decodeDetached(ctx, &encoded{derived: d, args: args, refused: err}, values, r)
 	c.settle(ctx, r.Task, &r.Cost)
 	return r, err
+}
+
+// decodeDetached sets the answer of a detached question. It has a precision only if the Brain
+// declares its own error, which must not go unmentioned.
+func (b *Brain) decodeDetached(
+	ctx context.Context, enc *encoded, values scores, r *Result,
+) (err error) {
+	b.client.event(ctx, Event{Phase: "decode"})
+	e := b.prepareEvidence(ctx, enc, evidence{})
+	e.unchecked = r.Attestation.State != AttestationVerified
+
+	b.paced(ctx, enc.pace, b.decodeSeries(enc.args, 1, e), func(s *share) {
+		r.Answer, err = s.decode(ctx, enc, values, enc.refused)
+		if err == nil {
+			r.Precision = s.precision(ctx, enc, e, values, r.Answer)
+		}
+	})
+	if err != nil {
+		return err
+	}
+
+	r.Notices = append(r.Notices, enc.notices...)
+	if notice := r.Precision.LabelNotice(); notice != "" {
+		r.Notices = append(r.Notices, notice)
+	}
+	r.Notices = append(r.Notices, b.guessNotices(values)...)
+	return nil
 }
 
 // OpenTask opens the Brain of a question that [Brain.Submit] sent, at the version that was asked,

@@ -175,17 +175,8 @@ func (b *Brain) decodeAll(
 ) []Reply {
 	b.client.event(ctx, Event{Phase: "decode"})
 	first, list := questions[0], make([]Reply, len(questions))
-	if e.bounds != nil || e.rounding != nil {
-		e.recipe = b.recipe() // The first call is too slow for the budget.
-	}
-	outputs, groups := b.manifest.OutputsFor(first.args), len(b.ReasonGroups())
-	if e.recipe != nil { // It does not read the reasons.
-		outputs = outputs[:max(0, len(outputs)-groups)]
-	}
-	of := series{
-		phase: abi.PhaseDecode, count: len(questions),
-		extra: len(questions) * e.runs(outputs), other: e.readTime,
-	}
+	e = b.prepareEvidence(ctx, first, e)
+	of, groups := b.decodeSeries(first.args, len(questions), e), len(b.ReasonGroups())
 	b.paced(ctx, cmp.Or(first.budgets, first.pace), of, func(s *share) {
 		if e.read != nil {
 			e.read()
@@ -221,6 +212,20 @@ func (b *Brain) decodeAll(
 		}
 	})
 	return list
+}
+
+// decodeSeries returns the runs that decode some answers and find their precision.
+func (b *Brain) decodeSeries(args abi.Args, answers int, e evidence) series {
+	outputs := b.manifest.OutputsFor(args)
+	if e.recipe != nil { // It does not read the reasons.
+		outputs = outputs[:max(0, len(outputs)-len(b.ReasonGroups()))]
+	}
+
+	ordinary, errorRuns := e.runs(b.manifest, outputs)
+	return series{
+		phase: abi.PhaseDecode, count: answers, extra: answers * ordinary,
+		errorRuns: answers * errorRuns, other: e.readTime,
+	}
 }
 
 // decode runs the module's decode within a shared budget, unless the request was refused.

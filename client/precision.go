@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -8,8 +9,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/recipe"
-	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
@@ -17,18 +18,30 @@ import (
 // bound that holds whatever the node did, and it does not depend on the decrypted values. After a
 // rerun it is the measured difference, which like the answer is for the key holder only. For a
 // sealed Brain it bounds the rounding of an answer that honest members have computed.
+//
+// If Formula is set, the bounds also cover the Brain's own error, and so hold against its exact
+// formula. An unchecked answer then has a Precision too, which holds if the node was honest. That
+// of a detached question depends on the decrypted values, because its request is not stored.
 type Precision struct {
 	// Scores is the largest difference of a score, which is an element of an output vector.
 	Scores float64 `json:"scores"`
 	// Numbers has the largest difference of each number of the answer, in that number's unit. It is
-	// empty if they are not known and, for a public Brain, unless the label is settled.
+	// empty if they are not known and, for a public Brain without Formula, if the label is open.
 	Numbers map[string]float64 `json:"numbers,omitempty"`
 	// Label is [LabelSettled], [LabelOpen] or [LabelDiffers], and empty for an answer without a label.
+	// An unchecked label is never settled: it is open, or else Label is empty.
 	Label string `json:"label,omitempty"`
 	// Sampled reports that Numbers and Label are no guarantee: they come from decoding the scores at
 	// some corners of their bound, which suffices for thresholds, softmax and changes of unit. It is
-	// false for an imported model, for which they cover all scores within the bound.
+	// false for an imported model, for which they cover all scores within the bound. With
+	// [FormulaSampled] it means instead that the Brain's own bounds rest on samples.
 	Sampled bool `json:"sampled,omitempty"`
+	// Formula is [FormulaBounded], [FormulaSampled] or [FormulaSpotChecked] for a public Brain that
+	// declares its own error, and for any Brain whose decode states errors. Otherwise it is empty.
+	Formula string `json:"formula,omitempty"`
+	// Borderline reports that the label is open, and that the Brain's own error may be the cause,
+	// which no rerun removes. It needs Formula.
+	Borderline bool `json:"borderline,omitempty"`
 	// Model is [ModelExact], [ModelBounded] or [ModelApproximate] for a sealed Brain, and otherwise
 	// empty.
 	Model string `json:"model,omitempty"`
@@ -60,10 +73,12 @@ const overflowNotice = "the error of this answer has no known bound: some reques
 
 // The values of [Precision.Label].
 const (
-	// LabelSettled means that the label is that of the plain result.
+	// LabelSettled means that the label is that of the plain result and, with [Precision.Formula],
+	// that of the exact formula.
 	LabelSettled = "settled"
 	// LabelOpen means that a node might have changed the label within the bound. [AttestRerun] rules
-	// that out. For a sealed Brain it means that the rounding might have changed the label.
+	// that out, unless the answer is [Precision.Borderline]. For a sealed Brain it means that the
+	// rounding might have changed the label.
 	LabelOpen = "open"
 	// LabelDiffers means that the noise of an honest run has changed the label.
 	LabelDiffers = "differs"
@@ -81,6 +96,10 @@ func (p *Precision) LabelNotice() string {
 		return ""
 	case p.Overflows:
 		return "an overflow may have changed the label"
+	case p.Borderline:
+		return "the label is open: the exact formula may give another one"
+	case p.Formula != "":
+		return "the label is open: encryption may have changed it; ask with --attest=rerun"
 	case p.Model != "":
 		return "the scores are so close that their rounding may have changed the label"
 	default:
@@ -93,8 +112,10 @@ type scores = map[string][]float64
 
 // evidence is the basis of a [Precision]. The zero value stands for an unchecked result.
 type evidence struct {
-	// bounds has the proven bound of each output; it is nil without a verified proof.
-	bounds map[string]float64
+	// bounds has the proven bound of each output; it is nil without a verified proof, unless unchecked
+	// is set. It then assumes an honest node.
+	bounds    map[string]float64
+	unchecked bool
 	// rerun is set if this client computed the same bytes.
 	rerun bool
 	// rounding has the largest error of each output of a sealed Brain; it is nil for other Brains.
@@ -115,160 +136,143 @@ func provenBounds(noise fhe.Noise) map[string]float64 {
 	return bounds
 }
 
-// runs returns the largest number of decode calls that precision makes for one request. Their
-// time also covers the interval arithmetic that replaces them for an imported model.
-func (e evidence) runs(outputs []abi.Output) int {
+// runs returns the largest numbers of ordinary runs and of error runs that precision makes for one
+// request. The time of the ordinary ones also covers the interval arithmetic that replaces them for
+// an imported model.
+func (e evidence) runs(m *abi.Manifest, outputs []abi.Output) (ordinary, errorRuns int) {
+	spreads, corners := 0, stated.PublicCornersMax(outputs)
 	switch {
-	case e.rerun:
-		return 1
 	case e.rounding != nil:
-		return len(stated.SealedCorners(outputs))
-	case e.bounds == nil:
-		return 0
-	default:
-		return 1 + stated.PublicCornersMax(outputs)
+		spreads, corners = 1, len(stated.SealedCorners(outputs))
+	case e.rerun:
+		ordinary = 1
+	case e.bounds != nil:
+		ordinary, spreads = 1, 1
 	}
+	if stated.AgainstFormula(m) && e.rounding == nil {
+		spreads++
+	}
+
+	if m.Answer.Errors != "" && e.recipe == nil {
+		return ordinary, spreads
+	}
+	return ordinary + spreads*corners, 0
 }
 
-// precision returns the Precision of an answer that was decoded from values, or nil if the result
-// is unchecked. It may add a notice to enc.
+// precision returns the Precision of an answer that was decoded from values, or nil if nothing is
+// known of it. It may add notices to enc.
 func (s *share) precision(
 	ctx context.Context, enc *encoded, e evidence, values scores, answer Answer,
 ) *Precision {
-	if e.rerun {
-		return s.measure(ctx, enc, values, answer)
-	}
-	p, bounds, sealed := new(Precision), e.rounding, e.rounding != nil
-	var err error
-	if !sealed {
-		if e.bounds == nil {
-			return nil
-		}
-		bounds, values = e.bounds, enc.plain
-		answer, err = s.decode(ctx, enc, values, nil)
-	} else {
-		p.Model = s.brain.fidelity()
-	}
-	for _, bound := range bounds {
-		p.Scores = max(p.Scores, bound)
-	}
-	if len(s.brain.manifest.Answer.Labels) > 0 {
-		p.Label = LabelOpen
-	}
-	if p.Overflows = sealed && s.brain.analysis().Overflows; p.Overflows {
-		for _, o := range s.brain.manifest.Outputs {
-			p.Scores = max(p.Scores, 2*float64(o.Bound))
-		}
-		enc.notices = append(enc.notices, overflowNotice)
-		return p
-	}
-	var bounded bool
+	b, sealed := s.brain, e.rounding != nil
 	switch {
-	case err != nil:
-		bounded = errors.Is(err, errGasLimit)
-	case e.recipe != nil:
-		bounded = p.enclose(answer, enclosure.DecodeStrict(e.recipe.Decode, values, bounds))
-	default:
-		bounded = s.sample(ctx, enc, p, values, bounds, answer)
+	case sealed && b.analysis().Overflows:
+		enc.notices = append(enc.notices, overflowNotice)
+		return b.overflowPrecision(e)
+	case stated.AgainstFormula(b.manifest):
+		return s.formulaPrecision(ctx, enc, e, values, answer)
+	case e.rerun:
+		return s.measure(ctx, enc, values, answer)
+	case !sealed && e.bounds == nil:
+		return nil
 	}
-	if !bounded && p.Label != LabelOpen { // An open label has its own warning.
+
+	bounds, decoder := e.rounding, s.decoder(ctx, enc, e)
+	var spread stated.Spread
+	if !sealed {
+		bounds, values = e.bounds, enc.plain
+		answer, spread.Err = decoder.Run(values)
+	}
+	if spread.Err == nil {
+		spread = decoder.Spread(answer, values, bounds)
+	}
+
+	p := b.newPrecision(e, bounds)
+	p.Sampled = spread.SpotChecked
+	if spread.Settled {
+		p.Label = LabelSettled
+	}
+	if sealed || p.Label != LabelOpen {
+		p.Numbers = spread.Numbers
+	}
+
+	unbounded := spread.Err != nil && !errors.Is(spread.Err, errGasLimit)
+	if unbounded && p.Label != LabelOpen { // An open label has its own warning.
 		enc.notices = append(enc.notices, unboundedNotice)
 	}
-	if !sealed && p.Label == LabelOpen {
-		p.Numbers = nil
+	return p
+}
+
+// newPrecision returns what is known of an answer before decode is examined. Its label is open.
+func (b *Brain) newPrecision(e evidence, bounds map[string]float64) *Precision {
+	p := &Precision{Scores: largest(bounds), Formula: formulaOf(b.manifest, e)}
+	p.Sampled = p.Formula == FormulaSampled || p.Formula == FormulaSpotChecked
+	if e.rounding != nil {
+		p.Model = b.fidelity()
+	}
+	if len(b.manifest.Answer.Labels) > 0 {
+		p.Label = LabelOpen
+	}
+	return p
+}
+
+// overflowPrecision returns the Precision for a sealed Brain whose values have no bound.
+func (b *Brain) overflowPrecision(e evidence) *Precision {
+	p := b.newPrecision(e, e.rounding)
+	p.Overflows = true
+	for _, o := range b.manifest.Outputs {
+		p.Scores = max(p.Scores, 2*float64(o.Bound))
 	}
 	return p
 }
 
 // measure compares the result of a rerun with the plain result.
 func (s *share) measure(ctx context.Context, enc *encoded, values scores, got Answer) *Precision {
-	p := new(Precision)
-	for name, want := range enc.plain {
-		for i := range want {
-			p.Scores = max(p.Scores, math.Abs(values[name][i]-want[i]))
-		}
-	}
+	p := &Precision{Scores: largest(differences(enc.plain, values))}
 	plain, err := s.decode(ctx, enc, enc.plain, nil)
 	switch {
 	case err != nil:
 	case plain.Label != got.Label:
 		p.Label = LabelDiffers
 	default:
-		p.enclose(plain, hull([]Answer{got}))
+		spread := stated.Between(plain, got)
+		p.Numbers = spread.Numbers
+		if spread.Settled {
+			p.Label = LabelSettled
+		}
 	}
 	return p
 }
 
-// sample fills in p for a decode that cannot be analysed, by running it with the scores at the ends
-// of their bounds. centre is the answer for values. It returns false if the runs show that decode
-// is undefined or not monotone there.
-func (s *share) sample(
-	ctx context.Context, enc *encoded, p *Precision, values scores, bounds map[string]float64,
-	centre Answer,
-) bool {
-	m := s.brain.manifest
-	outputs := m.OutputsFor(enc.args)
-	list, all := stated.PublicCorners(outputs, values, m.LabelsFor(enc.args), centre.Label)
-	if s.brain.sealed != nil {
-		list, all = stated.SealedCorners(outputs), true
+// decoder returns the decode of one request, whose runs use the gas of s.
+func (s *share) decoder(ctx context.Context, enc *encoded, e evidence) *stated.Decoder {
+	return &stated.Decoder{
+		Manifest: s.brain.manifest, Args: enc.args, Recipe: e.recipe,
+		Run: func(values scores) (Answer, error) { return s.decode(ctx, enc, values, nil) },
+		ErrorRun: func(values scores, radii map[string]float64) (errs Answer, err error) {
+			err = s.runWithin(cmp.Or(s.eachErrorRun, s.each), func(m *runtime.Module) (err error) {
+				errs, err = m.WithRequest(enc.parsed).RunErrors(ctx, enc.args, values, radii)
+				return err
+			})
+			return errs, err
+		},
 	}
-	if list == nil {
-		return true
-	}
-	answers := make([]Answer, len(list))
-	for i, up := range list {
-		var err error
-		answers[i], err = s.decode(ctx, enc, stated.Moved(outputs, values, bounds, up), nil)
-		if err != nil {
-			return errors.Is(err, errGasLimit)
-		}
-	}
-	ends := hull(answers)
-	if !all && len(centre.Numbers) > 1 {
-		centre.Numbers = nil // the numbers of the other labels have their extremes at other corners
-	}
-	for _, n := range centre.Numbers {
-		if r := ends.Numbers[n.Name]; n.Value < r[0] || n.Value > r[1] {
-			return false
-		}
-	}
-	p.Sampled = true
-	return p.enclose(centre, ends)
 }
 
-// hull returns the smallest intervals that contain some answers.
-func hull(answers []Answer) enclosure.Answer {
-	h := enclosure.Answer{Label: answers[0].Label, Numbers: make(map[string][2]float64)}
-	for _, n := range answers[0].Numbers {
-		h.Numbers[n.Name] = [2]float64{n.Value, n.Value}
-	}
-	for _, a := range answers {
-		if a.Label != h.Label {
-			h.Label = ""
-		}
-		for name, r := range h.Numbers {
-			v, ok := a.Get(name)
-			if h.Numbers[name] = [2]float64{min(r[0], v), max(r[1], v)}; !ok {
-				delete(h.Numbers, name)
-			}
+// differences returns the largest difference within each output.
+func differences(plain, values scores) map[string]float64 {
+	most := make(map[string]float64, len(plain))
+	for name, want := range plain {
+		for i := range want {
+			most[name] = max(most[name], math.Abs(values[name][i]-want[i]))
 		}
 	}
-	return h
+	return most
 }
 
-// enclose records how far a set of answers can be from centre, and reports whether all numbers have
-// a finite bound.
-func (p *Precision) enclose(centre Answer, set enclosure.Answer) bool {
-	if centre.Label != "" && centre.Label == set.Label {
-		p.Label = LabelSettled
+func largest(bounds map[string]float64) (most float64) {
+	for _, bound := range bounds {
+		most = max(most, bound)
 	}
-	numbers := make(map[string]float64, len(centre.Numbers))
-	for _, n := range centre.Numbers {
-		r, ok := set.Numbers[n.Name]
-		if numbers[n.Name] = max(n.Value-r[0], r[1]-n.Value); !ok || math.IsInf(numbers[n.Name], 0) {
-			return false
-		}
-	}
-	p.Numbers = numbers
-	return true
+	return most
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/stated"
 	"github.com/cerberus-host/cerberus/internal/wording"
 )
 
@@ -75,7 +76,8 @@ func (b *Brain) encodeError(err error, notices ...string) error {
 	const noticesMax = 3
 	if declined, ok := errors.AsType[*hostcall.DeclinedError](err); ok {
 		notices = slices.DeleteFunc(slices.Clone(notices), wording.IsMissingNotice)
-		if b.manifest.StatesErrors() && len(notices) > 0 { // They name the columns of a distant row.
+		projected := b.manifest.StatesErrors() && !stated.AgainstFormula(b.manifest)
+		if projected && len(notices) > 0 { // They name the columns of a distant row.
 			return requestProblem(fmt.Errorf("%w: %w; %s", ErrUsage, declined,
 				strings.Join(notices[:min(len(notices), noticesMax)], "; ")))
 		}

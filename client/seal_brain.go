@@ -200,7 +200,7 @@ func (b *Brain) fidelity() string {
 	case b.analysis().Overflows:
 	case f.Forest != nil && !f.Forest.Approximate:
 		return ModelExact
-	case b.manifest.StatesErrors():
+	case b.manifest.StatesErrors() || b.manifest.Answer.Errors != "":
 		return ModelBounded
 	}
 	return ModelApproximate

@@ -59,6 +59,8 @@ type pace struct {
 	Day    int64  `json:"day"`
 	Encode budget `json:"encode"`
 	Decode budget `json:"decode"`
+	// Errors is for an error run of decode: see timing_errors.go.
+	Errors budget `json:"errors,omitzero"`
 	// Shared means that the runs of a series share an instance: see timing_table.go.
 	Shared bool `json:"shared,omitempty"`
 }
@@ -86,6 +88,8 @@ type series struct {
 	// extra counts further runs, which find the precision of the answers. Each adds its calibrated
 	// time to the budget, but no room.
 	extra int
+	// errorRuns counts the error runs that do the same.
+	errorRuns int
 	// other is the budget for further secret work, which runs no guest.
 	other time.Duration
 	// local is set for [Brain.Plain], whose runs lead to no task.
@@ -100,6 +104,8 @@ type share struct {
 	shared bool
 	// each is the limit of one run, and left what remains for all of them.
 	each, left uint64
+	// eachErrorRun replaces each for an error run, if it is not 0.
+	eachErrorRun uint64
 	// charged is the gas of all runs so far, _initialize included.
 	charged uint64
 	// restart, if not nil, replaces a shared instance that was stopped.
@@ -119,9 +125,11 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 		room = tableRoom
 	}
 	total += time.Duration(of.extra) * max(limit.Again-room, 0)
+	total += time.Duration(of.errorRuns) * max(p.Errors.Again-room, 0)
 	s := &share{
-		brain: b, module: b.sandbox, shared: p.Shared, each: limit.Gas,
-		left: limit.Gas + uint64(further+of.extra)*limit.GasAgain,
+		brain: b, module: b.sandbox, shared: p.Shared, each: limit.Gas, eachErrorRun: p.Errors.Gas,
+		left: limit.Gas + uint64(further+of.extra)*limit.GasAgain +
+			uint64(of.errorRuns)*p.Errors.GasAgain,
 	}
 	name := b.paddingName(of)
 	if p.Shared && of.count == 1 { // Its level must not multiply the larger budget of a new instance.
@@ -131,7 +139,7 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 
 	// With shared gas, a hostile guest could make one row fail because of the values of another.
 	if pool != nil && pool.isolated || b.sealed != nil && b.sealed.onlyGarbles() {
-		s.left = uint64(of.count+of.extra) * s.each
+		s.left = uint64(of.count+of.extra)*s.each + uint64(of.errorRuns)*s.eachErrorRun
 		s.restart = func() {
 			s.module.EndSeries(ctx)
 			s.module = b.sandbox.BeginSeries()
@@ -166,9 +174,14 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 
 // run calls run with a module that is stopped at the gas limit.
 func (s *share) run(run func(*runtime.Module) error) error {
-	limit := min(s.each, s.left)
+	return s.runWithin(s.each, run)
+}
+
+// runWithin is like run, with another limit for a single run.
+func (s *share) runWithin(each uint64, run func(*runtime.Module) error) error {
+	limit := min(each, s.left)
 	if limit == 0 {
-		return s.exceeded()
+		return s.exceeded(each)
 	}
 	if s.restart != nil && s.shared && !s.module.InSeries() {
 		s.restart()
@@ -178,7 +191,7 @@ func (s *share) run(run func(*runtime.Module) error) error {
 	return run(s.module.Supervised(func(gas uint64) (uint64, error) {
 		began = min(began, gas)
 		if gas-began >= limit {
-			return 0, s.exceeded()
+			return 0, s.exceeded(each)
 		}
 		return limit - (gas - began), nil
 	}).Observed(func(r runtime.Report) {
@@ -191,9 +204,9 @@ func (s *share) run(run func(*runtime.Module) error) error {
 }
 
 // exceeded returns the error of a run that lacks gas.
-func (s *share) exceeded() error {
-	now := time.Duration(s.each / gasPerNanosecond).Round(time.Microsecond)
-	if s.left < s.each {
+func (s *share) exceeded(each uint64) error {
+	now := time.Duration(each / gasPerNanosecond).Round(time.Microsecond)
+	if s.left < each {
 		return fmt.Errorf("%w, which the requests of one task share; ask this request alone, or set "+
 			"--guest-time to at least %v", errGasLimit, now)
 	}
@@ -211,7 +224,7 @@ func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
 		return nil, err
 	}
 	if t := b.guestTime; t > 0 {
-		for _, limit := range []*budget{&p.Encode, &p.Decode} {
+		for _, limit := range []*budget{&p.Encode, &p.Decode, &p.Errors} {
 			limit.Guest, limit.Again = t, t+limit.Around
 			limit.Gas, limit.GasAgain = gasFor(t), gasFor(t)
 		}
@@ -284,6 +297,9 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 		measure(decode, 0) // a module's first run does work that later ones skip
 	}
 	p.Decode.cover(measure(decode, decodeRoom))
+	if b.manifest.Answer.Errors != "" && !p.Shared {
+		b.calibrateErrors(ctx, args, p, note)
+	}
 	for _, text := range []func(int) string{numberedWords, commonWords} {
 		req, size, err := b.syntheticRequest(args, text)
 		if err != nil {

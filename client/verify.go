@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/stated"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 )
@@ -44,6 +45,11 @@ type Verification struct {
 	// Counters holds the cost of the Plan, on which this client and the node agree.
 	Counters    attest.Counters `json:"counters"`
 	Attestation Attestation     `json:"attestation"`
+	// Errors has the largest difference of each output from the exact formula, which is the proven
+	// bound plus the Brain's own error. It is nil for a Brain that declares no error of its own.
+	Errors map[string]float64 `json:"errors,omitempty"`
+	// Sampled reports that the Brain's own error rests on samples, so that Errors is no guarantee.
+	Sampled bool `json:"sampled,omitempty"`
 	// Advice names the cheapest check for this Plan: "verify", "verify with committed keys", or
 	// "re-run".
 	Advice string `json:"advice"`
@@ -125,7 +131,7 @@ func (c *Client) verify(
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
 	}
-	return &Verification{
+	v := &Verification{
 		Advice: advice.Word(),
 		Task:   abi.TaskID(st.Task).String(), Client: st.Client, Node: st.Node, Own: receipt != nil,
 		Brain: module.manifest.Name, Module: st.Module, Arguments: argsMap(st.Args),
@@ -134,7 +140,12 @@ func (c *Client) verify(
 		Outputs: digestsOf(st.Outputs), Engine: base.Clean(st.Signed.Engine), Gas: st.Signed.Gas,
 		Counters: st.Counters, Explain: report.Explain(),
 		Attestation: verified(report),
-	}, nil
+	}
+	if manifest := module.manifest; stated.AgainstFormula(manifest) {
+		v.Errors = stated.Whole(manifest.OutputsFor(st.Args), provenBounds(report.Noise))
+		v.Sampled = manifest.Answer.Errors == abi.ErrorsSampled
+	}
+	return v, nil
 }
 
 // parseBundle parses an untrusted bundle.

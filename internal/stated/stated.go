@@ -1,5 +1,5 @@
-// Package stated computes the error that is stated for a Brain's outputs, and the points within it
-// at which a Brain's own decode is tried. Clients and the tools of authors must agree on both.
+// Package stated computes the error that is stated for a Brain's outputs, and how far that error
+// can move the answer. Clients and the tools of authors must agree on both.
 package stated
 
 import (
@@ -43,8 +43,9 @@ func Garbled(
 func addModelErrors(
 	m *abi.Manifest, a about.Analysis, bounds map[string]float64,
 ) map[string]float64 {
+	own := Own(m.Outputs)
 	for _, o := range m.Outputs {
-		bounds[o.Name] += float64(float64(o.ErrorPPM) / 1e6 * float64(o.Bound))
+		bounds[o.Name] += own[o.Name]
 		bounds[o.Name] += min(max(a.Errors[o.Name], 0), 2*float64(o.Bound))
 	}
 	return bounds

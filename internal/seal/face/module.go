@@ -99,7 +99,7 @@ func (m *Module) CopiedBy() (inputs int, linear bool) {
 	for _, in := range m.Manifest.Inputs {
 		inputs += in.Length
 	}
-	if m.Manifest.StatesErrors() && len(m.Manifest.Inputs) > 1 {
+	if m.Manifest.StatesErrors() && m.Manifest.Answer.Errors == "" && len(m.Manifest.Inputs) > 1 {
 		inputs-- // The factor of a projected row follows from its other numbers.
 	}
 	return inputs, f.Linear

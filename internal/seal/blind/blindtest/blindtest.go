@@ -180,7 +180,8 @@ func (b *Brain) code() []byte {
 		w.Cat(call(callNumber, trapIf, pair(0, 1), pair(0, 0), w.I32Const(buffer)),
 			call(callPut, trapIf, pair(0, 1), w.I32Const(0), pair(buffer, 1))),
 		call(callOutput, drop, y, result),
-		w.Cat(call(callResult, drop, y, pair(buffer, b.Manifest.Outputs[0].Length)),
+		w.Cat(b.errorRun(y, pair(3, 3), pair(8, 5), buffer),
+			call(callResult, drop, y, pair(buffer, b.Manifest.Outputs[0].Length)),
 			score, []byte(ifPositive),
 			call(callLabel, drop+otherwise, pair(3, 3)), call(callLabel, drop+end, pair(6, 2)),
 			call(callAnswer, drop, pair(8, 5), score)))
@@ -205,4 +206,30 @@ func (b *Brain) code() []byte {
 		w.Section(dataSection, []byte{1, 0}, w.I32Const(0), []byte(end),
 			w.Name(names+string(words(b.shape)))))
 	return m.Bytes()
+}
+
+// ErrorFactor is the multiple of the radius that an error run states as the error of the score. It
+// tells such a run from spot checks, which would find the radius itself.
+const ErrorFactor = 2
+
+// errorRun returns code that answers an error run and returns, if the manifest has answer.errors.
+// It settles only the label "yes". The arguments are code that pushes a name.
+func (b *Brain) errorRun(output, yes, number []byte, buffer int) []byte {
+	if b.Manifest.Answer.Errors == "" {
+		return nil
+	}
+
+	const (
+		drop, load, add, end = "\x1a", "\x2b\x03\x00", "\xa0", "\x0b"
+		ifEqual, ifAbove     = "\x46\x04\x40", "\x64\x04\x40"
+		leave                = "\x0f"
+	)
+	score := w.Cat(w.I32Const(buffer), []byte(load))
+	radius := w.Cat(w.I32Const(buffer+8*length), []byte(load))
+	return w.Cat(
+		output, w.I32Const(buffer), w.I32Const(length+1), w.Call(callResult),
+		w.I32Const(length+1), []byte(ifEqual),
+		number, radius, radius, []byte(add), w.Call(callAnswer), []byte(drop),
+		score, radius, []byte(ifAbove), yes, w.Call(callLabel), []byte(drop+end),
+		[]byte(leave+end))
 }
