@@ -158,6 +158,10 @@ export interface Result {
     numbers?: Record<string, number>
     label?: string
     sampled?: boolean
+    /** Set if the errors hold against the exact formula. An unchecked answer then has them too. */
+    formula?: Open<'bounded' | 'sampled' | 'spot-checked'>
+    /** Whether the label is open because of the Brain's own error, which no rerun removes. */
+    borderline?: boolean
     /** Whether a sealed Brain may overflow, so that its error has no bound. */
     overflows?: boolean
   }

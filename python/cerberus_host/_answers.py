@@ -45,7 +45,8 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     notices = ["; ".join(a.notices) if a and a.notices else None for a in results]
     if any(notices):
         columns[unused("notices", set(columns))] = notices
-    if any(a and (a.raw.get("precision") or {}).get("model") == "bounded" for a in results):
+    precisions = [a.raw.get("precision") or {} for a in results if a]
+    if any(p.get("model") == "bounded" or p.get("formula") for p in precisions):
         stated = [a and max(a.stated_errors.values(), default=None) for a in results]
         columns[unused("stated error", set(columns))] = stated
     first = next((a for a in results if a), None)

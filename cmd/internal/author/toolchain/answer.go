@@ -9,23 +9,34 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
 // AnswerText formats an answer on one line: the label followed by note, or the text, and then the
-// numbers. Numbers that the manifest names are shown with their units.
-func AnswerText(m *abi.Manifest, words about.Words, a hostcall.Answer, note string) string {
+// numbers. Numbers that the manifest names are shown with their units, and those in errs with their
+// errors.
+func AnswerText(
+	m *abi.Manifest, words about.Words, a hostcall.Answer, errs map[string]float64, note string,
+) string {
 	var parts []string
 	if first := a.Label + note + a.Text; first != "" {
 		parts = append(parts, first)
 	}
+
 	for _, n := range a.Numbers {
-		if !slices.Contains(m.Answer.Numbers, n.Name) {
-			parts = append(parts, fmt.Sprintf("%s %.3f", n.Name, n.Value))
-			continue
+		value, unit := fmt.Sprintf("%.3f", n.Value), ""
+		if slices.Contains(m.Answer.Numbers, n.Name) {
+			value = sixDigits(n.Value)
+			_, unit = words.Quantity(n.Name)
 		}
-		_, unit := words.Quantity(n.Name)
-		parts = append(parts, strings.TrimSpace(n.Name+" "+sixDigits(n.Value)+" "+unit))
+
+		// The error must also hold for the digits that are shown.
+		if bound, known := errs[n.Name]; known {
+			shown, _ := strconv.ParseFloat(value, 64) // It was formatted above.
+			value += " ± " + display.Bound(bound+math.Abs(shown-n.Value))
+		}
+		parts = append(parts, strings.TrimSpace(n.Name+" "+value+" "+unit))
 	}
 	return strings.Join(parts, "  ")
 }

@@ -118,6 +118,8 @@ type CheckedPlan struct {
 	Work      int64       `json:"work"`
 	Sample    Sample      `json:"sample"`
 	Precision []Precision `json:"precision"`
+	// Errors is empty unless the Brain declares an error of its own.
+	Errors []OutputError `json:"errors,omitempty"`
 	// Intervals reports that Precision holds for inputs that keep the argument of each Chebyshev
 	// series within its interval.
 	Intervals bool `json:"intervals"`

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/planmem"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // wordBytes is the memory of a residue.
@@ -31,14 +32,21 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 		return err
 	}
 	if c.programs[p.Args] == nil {
+		bounds, err := c.clientErrors(v)
+		if err != nil {
+			return err
+		}
 		c.programs[p.Args] = &plainProgram{
 			Compiled: fhe.Compiled{FactorMax: v.Compiled.FactorMax, Relaxed: v.Compiled.Relaxed},
-			module:   module, twin: twin, bounds: c.statedErrors(v.Noise), recipe: knownRecipe(c.file),
+			module:   module, twin: twin, bounds: bounds, recipe: knownRecipe(c.file),
 			honest: c.honestErrors(v.Noise),
 		}
 		if c.options.OnPlan != nil {
 			c.options.OnPlan(c.summary(v))
 		}
+	}
+	if stated.AgainstFormula(c.report.manifest) {
+		p.Errors = c.outputErrors(v)
 	}
 	client := c.sample(ctx, v.Args, p)
 	if ctx.Err() != nil {

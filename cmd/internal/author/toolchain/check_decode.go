@@ -27,9 +27,9 @@ func (c *checker) honestErrors(noise fhe.Noise) map[string]float64 {
 
 	if m.IsSealed() {
 		// The declared error of the model is the same with and without encryption.
-		for _, o := range m.Outputs {
-			if total, ok := errs[o.Name]; ok {
-				errs[o.Name] = max(0, total-float64(o.ErrorPPM)/1e6*float64(o.Bound))
+		for name, own := range stated.Own(m.Outputs) {
+			if total, ok := errs[name]; ok {
+				errs[name] = max(0, total-own)
 			}
 		}
 		return errs

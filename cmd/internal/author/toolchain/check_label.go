@@ -2,16 +2,14 @@ package toolchain
 
 import (
 	"context"
-	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/internal/recipe"
-	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/stated"
@@ -23,7 +21,7 @@ import (
 func (c *checker) statedErrors(noise fhe.Noise) map[string]float64 {
 	m := c.report.manifest
 	if !m.IsSealed() {
-		return publicErrors(m, noise)
+		return stated.Encryption(m, noise)
 	}
 
 	var analysis about.Analysis
@@ -39,44 +37,69 @@ func (c *checker) statedErrors(noise fhe.Noise) map[string]float64 {
 	return bounds
 }
 
-// publicErrors returns the proven error of each output. For a Brain without proofs it returns a
-// bound on the noise of an honest node.
-func publicErrors(m *abi.Manifest, noise fhe.Noise) map[string]float64 {
-	bounds := make(map[string]float64)
-	for _, o := range noise.Outputs {
-		bounds[o.Name] = o.Proven
-		if m.NeedsRerun() {
-			bounds[o.Name] = math.Ldexp(sealing.Deviations, -o.HonestBits)
-		}
+// clientErrors returns [checker.statedErrors] as a client finds them. The noise by which a public
+// Plan is admitted omits some errors, such as the loss that its manifest allows.
+func (c *checker) clientErrors(v *registry.Variant) (map[string]float64, error) {
+	if m := c.report.manifest; m.IsSealed() || m.Bootstraps() {
+		return c.statedErrors(v.Noise), nil
 	}
-	return bounds
+
+	noise, err := v.Compiled.Guarantee()
+	if err != nil {
+		return nil, err
+	}
+	return c.statedErrors(noise), nil
 }
 
-// labelOpen reports whether the stated error could change the label of an answered sample. Like a
-// client, it bounds the answers of a recipe, and tries any other decode at the ends of the error.
-func (c *checker) labelOpen(
+// unboundedWarning reports answers for which a client would state no error.
+const unboundedWarning = "some answers have no known bound, because decode fails or is not " +
+	"monotone within the stated error"
+
+// stateError sets the error of an answered sample, and whether its label is open, as a client does.
+func (c *checker) stateError(
 	ctx context.Context, args abi.Args, request *hostcall.Request, s *Sample,
-) bool {
-	p := c.programs[args.String()]
-	label := s.Answer.Label
-	if label == "" {
-		return false
-	}
-	if p.recipe != nil {
-		return enclosure.DecodeStrict(p.recipe.Decode, s.Outputs, p.bounds).Label != label
+) {
+	m, p := c.report.manifest, c.programs[args.String()]
+	formula := stated.AgainstFormula(m)
+	if s.Answer.Label == "" && !formula {
+		return
 	}
 
-	m := c.report.manifest
-	outputs := m.OutputsFor(args)
-	corners, _ := stated.PublicCorners(outputs, s.Outputs, m.LabelsFor(args), label)
-	if m.IsSealed() {
-		corners = stated.SealedCorners(outputs)
+	module := p.module.WithRequest(request)
+	decoder := stated.Decoder{
+		Manifest: m, Args: args, Recipe: p.recipe,
+		Run: func(values stated.Scores) (hostcall.Answer, error) {
+			return module.RunDecode(ctx, args, values)
+		},
+		ErrorRun: func(values stated.Scores, radii map[string]float64) (hostcall.Answer, error) {
+			return module.RunErrors(ctx, args, values, radii)
+		},
 	}
-	return corners == nil || slices.ContainsFunc(corners, func(up stated.Corner) bool {
-		moved := stated.Moved(outputs, s.Outputs, p.bounds, up)
-		a, err := p.module.WithRequest(request).RunDecode(ctx, args, moved)
-		return err != nil || a.Label != label
-	})
+
+	// The bounds of a sealed Brain already include its own error.
+	spread := decoder.Spread(*s.Answer, s.Outputs, p.bounds)
+	if formula && !m.IsSealed() {
+		spread = spread.Plus(decoder.Spread(*s.Answer, s.Outputs, stated.Own(m.OutputsFor(args))))
+	}
+
+	s.LabelOpen = s.Answer.Label != "" && !spread.Settled
+	if !formula {
+		return
+	}
+
+	s.Errors = spread.Numbers
+	unbounded := spread.Err != nil && (!s.LabelOpen || m.Answer.Errors != "")
+	if unbounded && !slices.Contains(c.report.Warnings, unboundedWarning) {
+		c.report.Warnings = append(c.report.Warnings, unboundedWarning)
+	}
+}
+
+// labelDoubt names the error that can leave a Brain's labels open.
+func labelDoubt(m *abi.Manifest) string {
+	if m != nil && stated.AgainstFormula(m) {
+		return "the stated error"
+	}
+	return "the error of encryption"
 }
 
 // knownRecipe returns the recipe of a module with one of this program's guests, or nil.

@@ -21,7 +21,9 @@ import (
 type Sample struct {
 	// Answer is the output of decode, or nil if the run ended earlier.
 	Answer *hostcall.Answer `json:"answer,omitempty"`
-	// LabelOpen reports that the error of encryption could change the label.
+	// Errors has the stated error of each number, for a Brain that declares an error of its own.
+	Errors map[string]float64 `json:"errors,omitempty"`
+	// LabelOpen reports that the stated error could change the label.
 	LabelOpen bool `json:"label_open,omitempty"`
 	// Problem says why the run ended early. A Brain may refuse a synthetic request.
 	Problem string `json:"problem,omitempty"`
@@ -44,7 +46,8 @@ type plainProgram struct {
 
 	module *runtime.Module
 	twin   *fhe.Twin
-	// bounds has the stated error of each output, and honest its error on honest nodes.
+	// bounds has the stated error of each output, without the own error of a public Brain. honest has
+	// its error on honest nodes.
 	bounds, honest map[string]float64
 	// recipe is nil unless the Brain is an imported model.
 	recipe *recipe.Recipe
@@ -65,7 +68,7 @@ func (c *checker) sample(ctx context.Context, args abi.Args, p *CheckedPlan) (me
 		}
 		memory = max(memory, s.encode.MemoryBytes, s.decode.MemoryBytes)
 		if p.Sample, p.Gas.Encode, p.Gas.Decode = s, s.encode.Gas, s.decode.Gas; madeUp {
-			p.Sample = Sample{Answer: s.Answer, Problem: s.Problem, MadeUp: true}
+			p.Sample = Sample{Answer: s.Answer, Errors: s.Errors, Problem: s.Problem, MadeUp: true}
 		}
 		if err == nil {
 			break
@@ -109,7 +112,7 @@ func (c *checker) answer(
 		return fmt.Errorf("decode: %w", err)
 	}
 	s.Answer = &a
-	s.LabelOpen = c.labelOpen(ctx, args, request, s)
+	c.stateError(ctx, args, request, s)
 	return nil
 }
 

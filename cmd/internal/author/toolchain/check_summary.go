@@ -3,8 +3,10 @@ package toolchain
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/registry"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // A Summary gives the cost and the error of the Plan for one combination of public arguments.
@@ -14,11 +16,44 @@ type Summary struct {
 	// Baseline is 0 if the Plan bootstraps, or cannot be compiled without the passes.
 	Baseline float64 `json:"baseline_steps,omitempty"`
 	Steps    float64 `json:"steps"`
-	// Errors has the most by which encryption changes each output before decode. It lacks the outputs
-	// that have no bound.
+	// Errors has the stated error of each output before decode. It lacks the outputs that have no
+	// bound.
 	Errors map[string]float64 `json:"errors"`
 	// Proven reports that Errors holds even if the node cheats.
 	Proven bool `json:"proven"`
+	// Own reports that Errors includes the Brain's own error besides that of encryption, and Sampled
+	// that the Brain's own error rests on samples.
+	Own     bool `json:"own,omitempty"`
+	Sampled bool `json:"sampled,omitempty"`
+}
+
+// An OutputError is the largest difference of an output from the exact formula.
+type OutputError struct {
+	Output string `json:"output"`
+	// Own is the part that the manifest declares, and Whole adds that of encryption.
+	Own   float64 `json:"own"`
+	Whole float64 `json:"whole"`
+}
+
+// outputErrors returns the stated errors of the outputs that have a bound.
+func (c *checker) outputErrors(v *registry.Variant) (list []OutputError) {
+	m := c.report.manifest
+	if m.Bootstraps() {
+		return nil
+	}
+
+	outputs := m.OutputsFor(v.Args)
+	own := stated.Own(outputs)
+	for _, o := range outputs {
+		whole, known := c.programs[v.Args.String()].bounds[o.Name]
+		if !m.IsSealed() {
+			whole += own[o.Name]
+		}
+		if known && !math.IsInf(whole, 0) && !math.IsNaN(whole) {
+			list = append(list, OutputError{Output: o.Name, Own: own[o.Name], Whole: whole})
+		}
+	}
+	return list
 }
 
 func (c *checker) summary(v *registry.Variant) Summary {
@@ -26,15 +61,14 @@ func (c *checker) summary(v *registry.Variant) Summary {
 	s := Summary{
 		Args: v.Args.String(), Steps: squeeze.Count(plan).Steps(), Errors: make(map[string]float64),
 		Proven: !m.IsSealed() && !m.NeedsRerun(),
+		Own:    m.StatesErrors(), Sampled: m.Answer.Errors == abi.ErrorsSampled,
 	}
 	if plan.Params.Bootstraps() {
 		return s
 	}
 
-	for output, bound := range c.programs[s.Args].bounds {
-		if !math.IsInf(bound, 0) && !math.IsNaN(bound) {
-			s.Errors[output] = bound
-		}
+	for _, e := range c.outputErrors(v) {
+		s.Errors[e.Output] = e.Whole
 	}
 
 	unsqueezed, err := squeeze.Ablate(v.Program, c.model, squeeze.OptionsFor(m, v.Args).Baseline())

@@ -247,7 +247,7 @@ func (t *CheckedTable) write(b *strings.Builder) {
 		fmt.Fprintf(b, "; the largest difference from %s is %.2g", t.Column, *t.LargestError)
 	}
 	if t.Open > 0 {
-		fmt.Fprintf(b, "; the error of encryption could change the label in %d of the rows", t.Open)
+		fmt.Fprintf(b, "; %s could change the label in %d of the rows", labelDoubt(t.manifest), t.Open)
 	}
 	b.WriteByte('\n')
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -123,6 +124,7 @@ func (r *CheckReport) writePlans(b *strings.Builder) {
 	if r.CheckedBy != abi.CheckRerun {
 		r.writeProofs(t)
 	}
+	r.writeErrors(t)
 	samples := r.Plans
 	if r.Plans[0].Kind != "" {
 		t.head("MEMBER", "rows of a call", "rough CPU time of the Plan", "--memory-bytes")
@@ -195,6 +197,26 @@ func (r *CheckReport) writeProofs(t *columns) {
 	}
 }
 
+// writeErrors writes the whole error of each output, if the Brain declares an error of its own.
+func (r *CheckReport) writeErrors(t *columns) {
+	if !slices.ContainsFunc(r.Plans, func(p CheckedPlan) bool { return len(p.Errors) > 0 }) {
+		return
+	}
+
+	t.head("ERROR", "output", "the Brain's own", "with encryption")
+	for _, p := range r.Plans {
+		for _, e := range p.Errors {
+			t.row(p.arguments(), e.Output, display.Bound(e.Own), display.Bound(e.Whole))
+		}
+	}
+
+	if r.manifest.Answer.Errors == abi.ErrorsSampled {
+		t.flush()
+		t.out.WriteString("These errors are no guarantee: the Brain has a function whose bound is only " +
+			"sampled.\n")
+	}
+}
+
 // columns writes tables under one another.
 type columns struct {
 	out *strings.Builder
@@ -256,9 +278,9 @@ func (s Sample) text(m *abi.Manifest) string {
 	if s.Answer == nil {
 		return text.String() + "none: " + s.Problem
 	}
-	text.WriteString(AnswerText(m, about.Words{}, *s.Answer, ""))
+	text.WriteString(AnswerText(m, about.Words{}, *s.Answer, s.Errors, ""))
 	if s.LabelOpen {
-		text.WriteString("  (the error of encryption could change the label)")
+		text.WriteString("  (" + labelDoubt(m) + " could change the label)")
 	}
 	return text.String()
 }

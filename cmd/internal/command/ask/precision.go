@@ -2,9 +2,7 @@ package ask
 
 import (
 	"maps"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -22,15 +20,18 @@ func precisionLine(words about.Words, r *client.Result) string {
 	if p == nil {
 		return ""
 	}
+	if p.Formula != "" {
+		return formulaLine(r)
+	}
 
-	scores := "each score is within " + roundUp(p.Scores)
+	scores := "each score is within " + display.Bound(p.Scores)
 	text := scores
 	if n := len(p.Numbers); n > 0 && n <= numbersShownMax {
 		var parts []string
 		for _, name := range slices.Sorted(maps.Keys(p.Numbers)) {
 			_, unit := words.Quantity(name)
 			parts = append(parts,
-				display.Plain(strings.TrimSpace(name+" is within "+roundUp(p.Numbers[name])+" "+unit)))
+				display.Plain(strings.TrimSpace(name+" is within "+display.Bound(p.Numbers[name])+" "+unit)))
 		}
 		text = strings.Join(parts, " and ")
 	}
@@ -61,17 +62,34 @@ func precisionLine(words about.Words, r *client.Result) string {
 	return "  " + text + "\n"
 }
 
-// roundUp formats a bound with two significant digits and no exponent. It never understates it.
-func roundUp(bound float64) string {
-	if bound == 0 {
-		return "0"
+// formulaLine says what the errors in the answer of a Brain with an exact formula cover.
+func formulaLine(r *client.Result) string {
+	p := r.Precision
+	text := "each score is within " + display.Bound(p.Scores) + " of the exact formula"
+	switch r.Attestation.State {
+	case client.AttestationVerified:
+		text = "whatever the node did, " + text
+	case client.AttestationRerun:
+	default:
+		text = "if the node was honest, " + text
 	}
 
-	exponent := int(math.Floor(math.Log10(bound))) - 1
-	digits := math.Ceil(bound / math.Pow10(exponent))
-	text := strconv.FormatFloat(digits*math.Pow10(exponent), 'f', max(0, -exponent), 64)
-	if exponent < 0 {
-		text = strings.TrimRight(strings.TrimRight(text, "0"), ".")
+	switch {
+	case p.Label == client.LabelSettled && p.Sampled:
+		text += "; the label is the same at the points that were tried"
+	case p.Label == client.LabelSettled:
+		text += "; that settles the label"
+	case p.LabelNotice() != "":
+		text += "; " + p.LabelNotice()
 	}
-	return text
+	return "  " + text + "\n" + spotCheckLine(p)
+}
+
+// spotCheckLine warns that the errors of the numbers are estimates. A sampled bound has a notice
+// instead.
+func spotCheckLine(p *client.Precision) string {
+	if p == nil || !p.Sampled || p.Formula == client.FormulaSampled || len(p.Numbers) == 0 {
+		return ""
+	}
+	return "  the error is estimated from spot checks at the bound of the scores\n"
 }

@@ -49,6 +49,34 @@ func TestPrecisionLine(t *testing.T) {
 			"  each score is within 0.00000003 of the plain result; the noise of encryption has changed " +
 				"the label\n",
 		},
+		{
+			client.AttestationVerified,
+			&client.Precision{Scores: 1, Label: client.LabelSettled, Formula: client.FormulaBounded},
+			"  whatever the node did, each score is within 1 of the exact formula; that settles the label\n",
+		},
+		{
+			client.AttestationNone, &client.Precision{
+				Scores: 1, Label: client.LabelOpen, Borderline: true, Formula: client.FormulaBounded,
+			},
+			"  if the node was honest, each score is within 1 of the exact formula; the label is open: " +
+				"the exact formula may give another one\n",
+		},
+		{
+			client.AttestationRerun, &client.Precision{
+				Scores: 1, Numbers: map[string]float64{"y": 2}, Label: client.LabelSettled, Sampled: true,
+				Formula: client.FormulaSampled,
+			},
+			"  each score is within 1 of the exact formula; the label is the same at the points that " +
+				"were tried\n",
+		},
+		{
+			client.AttestationRerun, &client.Precision{
+				Scores: 1, Numbers: map[string]float64{"y": 2}, Sampled: true,
+				Formula: client.FormulaSpotChecked,
+			},
+			"  each score is within 1 of the exact formula\n" +
+				"  the error is estimated from spot checks at the bound of the scores\n",
+		},
 	} {
 		r := &client.Result{Attestation: client.Attestation{State: c.state}, Precision: c.precision}
 		if got := precisionLine(about.Words{}, r); got != c.want {

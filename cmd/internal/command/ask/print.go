@@ -96,6 +96,9 @@ func printResult(env *cli.Env, r *client.Result, text, precision string) error {
 // briefAttestation says how an answer was checked, and adds a line only if the user should act.
 func briefAttestation(r *client.Result) string {
 	text := "  computed on encrypted data; attestation: " + r.Attestation.String() + "\n"
+	if p := r.Precision; p != nil && p.Formula != "" {
+		text += spotCheckLine(p)
+	}
 	if doubt := r.Precision.LabelNotice(); doubt != "" {
 		text += "  warning: " + doubt + "\n"
 	}
@@ -127,7 +130,13 @@ func noticeLines(notices []string) (text string) {
 // answerText returns an answer as people read it; note follows its label. Only a text that the
 // Brain answers can have several lines.
 func answerText(brain *client.Brain, r *client.Result, note string) string {
-	text := toolchain.AnswerText(brain.Manifest(), brain.About(cli.UserLanguage()), r.Answer, note)
+	var errs map[string]float64
+	if p := r.Precision; p != nil && p.Formula != "" {
+		errs = p.Numbers
+	}
+
+	words := brain.About(cli.UserLanguage())
+	text := toolchain.AnswerText(brain.Manifest(), words, r.Answer, errs, note)
 	lines := strings.Split(text+rounding(r), "\n")
 	for i := range lines {
 		lines[i] = display.Plain(lines[i])

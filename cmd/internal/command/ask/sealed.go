@@ -14,10 +14,11 @@ import (
 
 // rounding returns the largest error of the numbers in a sealed Brain's answer, to follow them.
 func rounding(r *client.Result) string {
-	if r.Attestation.State != client.AttestationMembers || len(r.Precision.Numbers) == 0 {
+	if r.Attestation.State != client.AttestationMembers || len(r.Precision.Numbers) == 0 ||
+		r.Precision.Formula != "" {
 		return ""
 	}
-	return " ± " + roundUp(slices.Max(slices.Collect(maps.Values(r.Precision.Numbers))))
+	return " ± " + display.Bound(slices.Max(slices.Collect(maps.Values(r.Precision.Numbers))))
 }
 
 // modelName returns the name, version and digest of a Brain.
@@ -28,18 +29,18 @@ func modelName(b *client.Brain) string {
 // printSealedResult prints a sealed Brain's result with its formatted answer.
 func printSealedResult(env *cli.Env, r *client.Result, text string) error {
 	text += "\n" + resultNotices(r) + "  attestation: " + r.Attestation.String() + "\n"
-	switch r.Precision.Model {
-	case client.ModelExact:
+	switch p := r.Precision; {
+	case p.Formula != "" && !p.Overflows:
+		text += "  the stated error covers the difference from the exact formula\n"
+	case p.Model == client.ModelExact:
 		text += "  exact: the trained model's own answer, within the stated error\n"
-	case client.ModelBounded:
+	case p.Model == client.ModelBounded:
 		text += "  bounded: the stated error covers the difference from the trained model\n"
 	default:
 		text += "  approximate: the stated error does not cover differences from the trained model\n"
 	}
 
-	if r.Precision.Sampled && rounding(r) != "" {
-		text += "  the error is estimated from spot checks at the bound of the scores\n"
-	}
+	text += spotCheckLine(r.Precision)
 	if notice := r.Precision.LabelNotice(); notice != "" {
 		text += "  warning: " + notice + "\n"
 	}

@@ -73,8 +73,8 @@ func printVerification(env *cli.Env, v *client.Verification, explain bool) error
 		return err
 	}
 
-	err = env.Printf("  precision %d bits proven, %d if the node was honest\n  verified in %.1f ms\n",
-		v.Attestation.ProvenBits, v.Attestation.HonestBits, v.Attestation.VerifyMS)
+	err = env.Printf("  precision %d bits proven, %d if the node was honest\n%s  verified in %.1f ms\n",
+		v.Attestation.ProvenBits, v.Attestation.HonestBits, errorLines(v), v.Attestation.VerifyMS)
 	if err != nil || !explain {
 		return err
 	}
@@ -86,6 +86,25 @@ func printVerification(env *cli.Env, v *client.Verification, explain bool) error
 	}
 
 	return nil
+}
+
+// errorLines states the whole error of a Brain that declares an error of its own. A bundle holds no
+// plaintext, so only the client that asked can tell whether its label is open.
+func errorLines(v *client.Verification) (text string) {
+	if len(v.Errors) == 0 {
+		return ""
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(v.Errors)) {
+		text += "  error     " + display.Plain(name) + " is within " + display.Bound(v.Errors[name]) +
+			" of the exact formula, with the Brain's own error\n"
+	}
+	text += "            a label that this error could change stays open, despite the proof\n"
+
+	if v.Sampled {
+		text += "            this is no guarantee: the Brain has a function whose bound is only sampled\n"
+	}
+	return text
 }
 
 // argumentsText lists public arguments in the order of their names.

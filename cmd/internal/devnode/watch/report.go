@@ -149,7 +149,15 @@ func errorText(p toolchain.Summary) string {
 	if p.Proven {
 		trust = "proven"
 	}
-	return strings.Join(outputs, ", ") + " from encryption, before decode (" + trust + ")"
+	if p.Sampled {
+		trust = "no guarantee: a function's bound is only sampled"
+	}
+
+	source := "encryption"
+	if p.Own {
+		source = "the Brain's approximations and encryption"
+	}
+	return strings.Join(outputs, ", ") + " from " + source + ", before decode (" + trust + ")"
 }
 
 // roundUp rounds a bound to two digits without understating it.

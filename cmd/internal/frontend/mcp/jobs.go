@@ -218,6 +218,11 @@ func answered(a *gateway.Answer) reply {
 	case p == nil:
 	case p.Overflows:
 		r.Advice = "This Brain may overflow, so the answer could be wrong by any amount."
+	case p.Borderline:
+		r.Advice = "The label is open: the exact formula may give another one. Do not ask again for " +
+			"this, since that cannot settle it."
+	case p.Label == client.LabelOpen && p.Formula != "":
+		r.Advice = "The label is open: encryption may have changed it."
 	case p.Label == client.LabelOpen && sealed:
 		r.Advice = "The scores are so close that their rounding may have changed this label. Do not " +
 			"ask again for this, since that may reveal the answer to the nodes."

@@ -75,12 +75,7 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	if r.NotGiven != nil {
 		v.Missing = inputLabels(words, r.NotGiven.Names)
 	}
-	if p := r.Precision; p != nil && p.Label != "" && p.Label != client.LabelSettled {
-		v.Doubt = "label-" + p.Label
-		if r.Attestation.State == client.AttestationMembers {
-			v.Doubt = "label-rounded"
-		}
-	}
+	v.Doubt = labelDoubt(r)
 	if r.Vector != nil {
 		v.Embedding = strings.ReplaceAll(fmt.Sprint(r.Vector), " ", ", ")
 	}
@@ -104,10 +99,27 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	return v
 }
 
-// numberText formats a number of an answer. A sealed Brain's has only the digits that its rounding
-// leaves, and its error.
+// labelDoubt returns [answerView.Doubt].
+func labelDoubt(r *client.Result) string {
+	switch p := r.Precision; {
+	case p == nil || p.Label == "" || p.Label == client.LabelSettled:
+		return ""
+	case p.Borderline:
+		return "label-borderline"
+	case r.Attestation.State == client.AttestationMembers:
+		return "label-rounded"
+	case p.Label == client.LabelOpen && p.Formula != "":
+		return "label-encrypted"
+	default:
+		return "label-" + p.Label
+	}
+}
+
+// numberText formats a number of an answer. If the Brain is sealed or declares its own error, the
+// number has only the digits that its error leaves, and that error.
 func numberText(r *client.Result, name string, value float64) string {
-	if r.Attestation.State != client.AttestationMembers || r.Precision.Numbers[name] <= 0 {
+	sealed := r.Attestation.State == client.AttestationMembers
+	if p := r.Precision; p == nil || !sealed && p.Formula == "" || p.Numbers[name] <= 0 {
 		return figure(value)
 	}
 	bound := r.Precision.Numbers[name]

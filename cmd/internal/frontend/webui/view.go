@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
@@ -82,6 +83,7 @@ func templates(w words) (map[string]*template.Template, error) {
 		html, err := template.New("").Funcs(template.FuncMap{
 			"t":       func(key string, values ...any) string { return w.text(lang, key, values...) },
 			"size":    size,
+			"bound":   display.Bound,
 			"percent": percent,
 			"tenths":  func(share float64) string { return fmt.Sprintf("%.1f", 100*share) },
 			"lang":    func() string { return lang },

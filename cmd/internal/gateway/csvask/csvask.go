@@ -80,7 +80,7 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 			continue
 		}
 		l.NotGiven, l.Notices = l.NotGiven || a.NotGiven != nil, l.Notices || len(a.Notices) > 0
-		l.Bounded = l.Bounded || a.Precision != nil && a.Precision.Model == client.ModelBounded
+		l.Bounded = l.Bounded || hasStatedError(a.Precision)
 		l.Reasons = a.Reasons != nil
 		l.Versioned = NamesVersion(a.Attestation.State == client.AttestationMembers, a.Version)
 		for _, n := range a.Answer.Numbers {

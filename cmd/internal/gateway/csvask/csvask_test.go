@@ -93,3 +93,17 @@ func TestBoundedAnswersStateTheirError(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnErrorHasAColumn(t *testing.T) {
+	table := &client.Rows{List: make([]client.Row, 1)}
+	precision := &client.Precision{
+		Formula: client.FormulaBounded, Numbers: map[string]float64{"a": 0.25},
+	}
+
+	var out strings.Builder
+	err := csvask.Write(&out, table, []csvask.Answer{{Result: &client.Result{Precision: precision}}}, ',')
+	if got := out.String(); err != nil || !strings.Contains(got, ",stated error\n") ||
+		!strings.HasSuffix(got, ",0.25\n") {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

@@ -163,11 +163,16 @@ func (l *Layout) Cells(a Answer) []string {
 	if n := a.NotGiven; n != nil {
 		notGiven = fmt.Sprintf("%d of %d: %s", len(n.Names), n.Of, strings.Join(n.Names, ", "))
 	}
-	if p := a.Precision; p != nil && p.Model == client.ModelBounded && len(p.Numbers) > 0 {
+	if p := a.Precision; hasStatedError(p) && len(p.Numbers) > 0 {
 		stated = formatNumber(slices.Max(slices.Collect(maps.Values(p.Numbers))))
 	}
 	return append(append(cells, a.Attestation.String(), ""),
 		l.pick(notGiven, strings.Join(notices, "; "), stated, a.Version, a.Module.String())...)
+}
+
+// hasStatedError reports whether an answer's error includes the Brain's own, and so gets a column.
+func hasStatedError(p *client.Precision) bool {
+	return p != nil && (p.Model == client.ModelBounded || p.Formula != "")
 }
 
 func formatNumber(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/english"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // Options are the flags of "cerberus ask" on which a run depends. Errors name those flags.
@@ -250,7 +251,7 @@ func (r *Run) layout(ctx context.Context, copied []int) (_ csvask.Layout, fixed 
 
 	l := csvask.NewLayout(r.Table.Columns, copied)
 	l.Numbers = shape.Numbers
-	l.Bounded = shape.Model == client.ModelBounded
+	l.Bounded = shape.Model == client.ModelBounded || stated.AgainstFormula(r.Brain.Manifest())
 	l.NotGiven = true
 	l.Notices = true
 	l.Reasons = r.Brain.ReasonGroups() != nil

@@ -1,0 +1,25 @@
+package webui
+
+import (
+	"testing"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+)
+
+func TestPageStatesOwnError(t *testing.T) {
+	v, b := newVisitor(t), clinic(t)
+	result := &client.Result{
+		Answer:      client.Answer{Label: "high", Numbers: []hostcall.Number{{Name: "share", Value: 0.406}}},
+		Attestation: client.Attestation{State: client.AttestationVerified},
+		Precision: &client.Precision{
+			Numbers: map[string]float64{"share": 0.016}, Label: client.LabelOpen, Borderline: true,
+			Formula: client.FormulaBounded,
+		},
+	}
+	wantText(t, v.rendered("answer", viewAnswer(b, result, "en")),
+		"0.41 ± 0.03", "only approximates its formula", "!rerun")
+
+	result.Precision.Borderline = false
+	wantText(t, v.rendered("answer", viewAnswer(b, result, "en")), "--attest=rerun")
+}
