@@ -26,9 +26,8 @@ type choices struct {
 	Compiler      string `json:"compiler"`
 	Params        string `json:"params"`
 	ToleranceBits int    `json:"tolerance_bits"`
-	// AnswerBits and Blocks are set only for a sealed Brain.
-	AnswerBits int  `json:"answer_bits,omitempty"`
-	Blocks     bool `json:"blocks,omitempty"`
+	// AnswerBits is set only for a sealed Brain.
+	AnswerBits int `json:"answer_bits,omitempty"`
 	// Layouts has one for each combination of public arguments.
 	Layouts []layout `json:"layouts"`
 }
@@ -57,7 +56,8 @@ func parseChoices(file []byte, sources abi.Digest, d *description) (*choices, er
 		return nil, nil //nolint:nilnil // They were made for other sources.
 	}
 
-	if len(c.Layouts) != d.Variants || !slices.Contains(parameterSets(), c.Params) ||
+	validBits := !d.sealed() || c.AnswerBits >= abi.AnswerBitsMin && c.AnswerBits <= abi.AnswerBitsMax
+	if !validBits || len(c.Layouts) != d.Variants || !slices.Contains(parameterSets(), c.Params) ||
 		slices.ContainsFunc(c.Layouts, func(l layout) bool { return !l.valid() }) {
 		return nil, staleChoices(errNotOffered)
 	}

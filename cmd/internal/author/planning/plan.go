@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -33,11 +32,11 @@ type Brain struct {
 	Model []byte
 	// Choices is the new content of the [ChoicesFile], or nil if the old one was followed.
 	Choices []byte
-	// Notes state the accuracy that was reached, and what a seal reveals.
+	// Accuracy has an entry for each Decrypt and each combination of public arguments.
+	Accuracy []Accuracy
+	// Notes say what is only sampled, and what a seal reveals.
 	Notes, Warnings []string
 
-	// Blocks reports whether a sealed Brain is accurate enough for blocks of rows.
-	Blocks bool
 	// Noise is the least noise that a sealed Brain should state for each output. It is that of the
 	// largest numbers which the tables may have, and so says nothing about the real ones.
 	Noise map[string]float64
@@ -140,11 +139,7 @@ func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial
 		return c, trials, nil
 	}
 
-	var err error
-	if c.Blocks, err = first.addBlock(); err != nil {
-		return nil, nil, err
-	}
-	err = first.coarsen()
+	err := first.coarsen()
 	c.AnswerBits = first.seal.answerBits
 	return c, trials, err
 }
@@ -170,7 +165,7 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 		}
 
 		if d.sealed() {
-			err = t.followSeal(chosen)
+			err = t.roundTo(chosen.AnswerBits)
 		}
 		if err != nil {
 			return nil, err
@@ -200,7 +195,7 @@ func (p planner) assemble(
 
 		b.stored += c.stored
 		b.Model = c.addTo(m, b.Model, d.sealed())
-		b.Notes = append(b.Notes, t.summary()...)
+		b.Accuracy = append(b.Accuracy, t.accuracy()...)
 	}
 
 	if err := mergeVectors(m, len(trials)); err != nil {
@@ -215,7 +210,7 @@ func (p planner) assemble(
 		t := trials[0]
 		m.Model.Sealed = &abi.Sealed{AnswerBits: chosen.AnswerBits}
 		m.CheckedBy = abi.CheckRerun
-		b.Blocks, b.Noise, b.outputs = chosen.Blocks, t.seal.noise, t.Outputs
+		b.Noise, b.outputs = t.seal.noise, t.Outputs
 		b.Notes = append(b.Notes, d.disclosures(t)...)
 	}
 	return b, m.Check()
@@ -243,24 +238,4 @@ func (p planner) reveal(
 		return nil, errLeak
 	}
 	return &c, nil
-}
-
-// summary states the accuracy of each output.
-func (t *trial) summary() []string {
-	var degrees []string
-	for _, s := range t.Series {
-		degrees = append(degrees, fmt.Sprintf("degree %d at %s", s.Degree, s.Site))
-	}
-
-	means := t.manifest.Params
-	if degrees != nil {
-		means += "; " + strings.Join(degrees, ", ")
-	}
-
-	var notes []string
-	for i, o := range t.Outputs {
-		notes = append(notes, fmt.Sprintf("%s%s: within %s of the exact formula, and %g was asked (%s)",
-			o.Site, t.where(), roundedUp(t.totalError(i)), o.Accuracy, means))
-	}
-	return notes
 }

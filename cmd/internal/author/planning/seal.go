@@ -1,7 +1,6 @@
 package planning
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -16,19 +15,31 @@ import (
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
-// A sealTrial has the Plans of a sealed trial. No proof covers them, so their error is the noise of
-// an honest member, and the rounding of its answer.
+// noiseMargin is the factor by which the stated noise exceeds that of one row with stand-ins. It
+// usually covers the real tables and a block too, so that the stated noise tells nothing about them.
+const noiseMargin = 4
+
+// A sealTrial is the Plan of a sealed trial. No proof covers it, so its error is the noise of an
+// honest member, and the rounding of its answer.
 type sealTrial struct {
-	// plans has the Plan for one row, and that for a block if there is one.
-	plans      []*fhe.Compiled
+	compiled   *fhe.Compiled
 	answerBits int
-	// noise bounds the noise of each output under all plans.
+	// noise bounds the noise of each output.
 	noise map[string]float64
 }
 
 // judgeSeal judges a trial with the finest rounding that its answer has room for.
-func (t *trial) judgeSeal(row *fhe.Compiled) (err error) {
-	t.seal = &sealTrial{plans: []*fhe.Compiled{row}}
+func (t *trial) judgeSeal(compiled *fhe.Compiled) error {
+	noise, err := compiled.Noise()
+	if err != nil {
+		return err
+	}
+
+	t.seal = &sealTrial{compiled: compiled, noise: make(map[string]float64)}
+	for _, o := range noise.Outputs {
+		t.seal.noise[o.Name] = sealing.Coarse(math.Ldexp(noiseMargin*sealing.Deviations, -o.HonestBits))
+	}
+
 	for bits := abi.AnswerBitsMax; bits >= abi.AnswerBitsMin; bits-- {
 		if err = t.roundTo(bits); !errors.Is(err, blind.ErrLength) {
 			return err
@@ -40,61 +51,23 @@ func (t *trial) judgeSeal(row *fhe.Compiled) (err error) {
 		"fewer: %v", last.Site, err)}
 }
 
-// sealed returns the trial as a sealed Brain whose answers have that many bits.
-func (t *trial) sealed(answerBits int) sealing.Brain {
-	m, model := *t.manifest, *t.manifest.Model
-	m.Model, model.Sealed = &model, &abi.Sealed{AnswerBits: answerBits}
-	return sealing.Brain{Manifest: &m, Program: t.program, Model: t.model}
-}
-
 // roundTo sets the bits of an answer, and finds the errors that clients will then state.
 func (t *trial) roundTo(answerBits int) error {
-	b := t.sealed(answerBits)
+	m, model := *t.manifest, *t.manifest.Model
+	m.Model, model.Sealed = &model, &abi.Sealed{AnswerBits: answerBits}
 
-	var faces []*face.Face
-	noise := make(map[string]float64)
-	for _, compiled := range t.seal.plans {
-		plan, err := b.Describe(compiled)
-		if err != nil {
-			return err
-		}
-		faces = append(faces, plan.Face)
-
-		honest, err := compiled.Noise()
-		if err != nil {
-			return err
-		}
-		for _, o := range honest.Outputs {
-			noise[o.Name] = max(noise[o.Name], sealing.Coarse(math.Ldexp(sealing.Deviations, -o.HonestBits)))
-		}
-	}
-
-	totals, err := stated.Largest(b.Manifest, about.Analysis{Errors: noise}, faces...)
+	plan, err := sealing.Brain{Manifest: &m, Program: t.program, Model: t.model}.Describe(t.seal.compiled)
 	if err != nil {
 		return err
 	}
+	totals := stated.Sealed(&m, about.Analysis{Errors: t.seal.noise}, plan.Scheme)
 
-	t.seal.answerBits, t.seal.noise = answerBits, noise
+	t.seal.answerBits = answerBits
 	t.encryption = nil
 	for _, o := range t.Outputs {
 		t.encryption = append(t.encryption, totals[o.Name]*o.Unit-o.fitError(true))
 	}
 	return nil
-}
-
-// addBlock adds the Plan for a block of rows, and reports whether the trial still passes with it.
-// Otherwise the trial stays as it was.
-func (t *trial) addBlock() (bool, error) {
-	finest := t.seal.answerBits
-	if block, err := t.sealed(finest).Compile(sealing.Block); err == nil {
-		t.seal.plans = append(t.seal.plans, block.Compiled)
-		if t.roundTo(finest) == nil && t.passes() {
-			return true, nil
-		}
-	}
-
-	t.seal.plans = t.seal.plans[:1]
-	return false, t.roundTo(finest)
 }
 
 // coarsen sets the fewest bits with which a trial passes, since each bit tells clients more.
@@ -106,18 +79,8 @@ func (t *trial) coarsen() error {
 	}
 }
 
-// followSeal applies stored choices to a judged trial.
-func (t *trial) followSeal(chosen *choices) error {
-	if chosen.Blocks {
-		if added, err := t.addBlock(); err != nil || !added {
-			return cmp.Or(err, errInaccurate)
-		}
-	}
-	return t.roundTo(chosen.AnswerBits)
-}
-
-// CheckSeal checks the finished module of a sealed Brain, whose noise is that of the real tables,
-// against the accuracy that was planned with stand-ins.
+// CheckSeal checks the finished module of a sealed Brain, which has the real tables and may have
+// blocks, against the accuracy that was planned for one row with stand-ins.
 func (b *Brain) CheckSeal(module []byte) error {
 	faces, err := face.Read(module)
 	if err != nil {
@@ -138,8 +101,8 @@ func (b *Brain) CheckSeal(module []byte) error {
 
 	for _, o := range b.outputs {
 		if total := totals[o.Name] * o.Unit; !(total <= o.Accuracy) {
-			return &MistakeError{fmt.Sprintf("%s: with the secret tables, the accuracy here is %s, not %g; "+
-				"ask for a finer one, or widen the tables' range", o.Site, roundedUp(total), o.Accuracy)}
+			return &MistakeError{fmt.Sprintf("%s: with the real tables and blocks, the accuracy here is %s, not %g; "+
+				"build with --no-blocks, or widen the tables' range", o.Site, roundedUp(total), o.Accuracy)}
 		}
 	}
 	return nil

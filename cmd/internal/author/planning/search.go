@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -232,18 +232,21 @@ func (s *search) unbounded(ctx context.Context) error {
 	return &MistakeError{text}
 }
 
-// where names a candidate's public arguments, for a message.
-func (c *candidate) where() string {
+// arguments returns a candidate's public arguments, as in "sex=male".
+func (c *candidate) arguments() string {
 	var pairs []string
-	for name, value := range c.Arguments {
-		pairs = append(pairs, name+"="+value)
+	for _, name := range slices.Sorted(maps.Keys(c.Arguments)) {
+		pairs = append(pairs, name+"="+c.Arguments[name])
 	}
-	if pairs == nil {
+	return strings.Join(pairs, ",")
+}
+
+// where names a candidate's public arguments in a sentence.
+func (c *candidate) where() string {
+	if len(c.Arguments) == 0 {
 		return ""
 	}
-
-	slices.Sort(pairs)
-	return " for " + strings.Join(pairs, ", ")
+	return " for " + c.arguments()
 }
 
 // cause names the series that adds most to an output's error, or a seal's rounding.
@@ -258,10 +261,4 @@ func (t *trial) cause(index int) string {
 			"their range with Require"
 	}
 	return ""
-}
-
-// roundedUp returns a bound with two significant digits.
-func roundedUp(bound float64) string {
-	unit := math.Pow(10, math.Floor(math.Log10(bound))-1)
-	return strconv.FormatFloat(math.Ceil(bound/unit)*unit, 'g', 6, 64)
 }

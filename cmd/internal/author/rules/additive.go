@@ -26,7 +26,7 @@ func Additive(raw []byte) (*additive.Model, error) {
 
 	trees, err := f.compile(func(string) (*onnx.Model, error) {
 		return nil, errors.New(`a rule with "onnx" needs a Brain of your own; see ` +
-			"docs/offer/write-a-brain.md")
+			"docs/offer/write-by-hand.md")
 	})
 	if err != nil {
 		return nil, err

@@ -126,7 +126,7 @@ func (a *analyser) addBlocks(o BuildOptions, overflows bool, factor float64) err
 	case o.NoBlocks && !a.plans[0].Face.IsBlock():
 		a.plans = a.plans[:1]
 		return nil
-	case !isForest:
+	case !isForest && o.planned == nil:
 		a.notef("no long blocks or certificates: only rules and forests have them")
 	}
 	for _, kind := range []sealing.Kind{sealing.Block, sealing.Long} {

@@ -103,6 +103,8 @@ type Built struct {
 	Guest abi.Digest `json:"guest,omitzero"`
 	// Sealed reports that the model is secret, so the Brain is published with a seal.
 	Sealed bool `json:"sealed,omitempty"`
+	// Accuracy is empty unless the Brain is written with package calc.
+	Accuracy []planning.Accuracy `json:"accuracy,omitempty"`
 	// Notes describe where the module differs from the author's sources.
 	Notes []string `json:"notes,omitempty"`
 	// Warnings describe values that can be wrong, and claims that do not hold.

@@ -68,10 +68,11 @@ func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
 		return nil, err
 	}
 
-	o.NoBlocks = o.NoBlocks || !o.planned.Blocks
 	if built, err = buildFrom(ctx, o, read, texts, allowed); err != nil {
 		return nil, err
 	}
+
+	built.Accuracy = o.planned.Accuracy
 	built.storeChoices(o)
 	return built, nil
 }
@@ -105,9 +106,6 @@ func plannedSources(o BuildOptions) (*brainsrc.Brain, *about.Section, error) {
 	}
 	if err := randomise(read); err != nil {
 		return nil, nil, err
-	}
-	if read.Manifest.IsSealed() && !planned.Blocks {
-		read.Notes = append(read.Notes, "no blocks: they would not be accurate enough, or too large")
 	}
 
 	own, err := readAbout(o.Dir, read.Manifest)

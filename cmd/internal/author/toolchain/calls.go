@@ -128,7 +128,7 @@ func findCalls(o BuildOptions) []foundCall {
 				path, err := strconv.Unquote(imported.Path.Value)
 				inside, ours := strings.CutPrefix(path, module+"/")
 				next := filepath.Join(root, filepath.FromSlash(inside))
-				if err == nil && ours && path != brain.ModulePath && !seen[next] {
+				if err == nil && ours && !strings.HasPrefix(path, brain.ModulePath) && !seen[next] {
 					seen[next] = true
 					queue = append(queue, next)
 				}

@@ -15,9 +15,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 const (
@@ -47,7 +47,7 @@ type CheckedTable struct {
 
 	manifest  *abi.Manifest
 	texts     *about.Section
-	tolerance func(expected float64) float64
+	tolerance func(expected, statedError float64) float64
 }
 
 // A FailedRow has a wrong answer or none, or could have none under encryption.
@@ -89,7 +89,7 @@ func (c *checker) runTable(ctx context.Context) error {
 		case column < 0:
 		case column < len(row.Cells) && strings.TrimSpace(row.Cells[column]) != "":
 			if err == nil {
-				err = t.compare(*s.Answer, row.Label)
+				err = t.compare(s, row.Label)
 			}
 		case err == nil:
 			err = fmt.Errorf("the row was answered, but its empty %s expects a refusal", t.Column)
@@ -164,7 +164,7 @@ func (t *CheckedTable) read(
 		t.Column = options.Label
 	}
 	if t.tolerance = defaultTolerance(list.Rows, column); o.Tolerance != nil {
-		t.tolerance = func(float64) float64 { return *o.Tolerance }
+		t.tolerance = func(_, _ float64) float64 { return *o.Tolerance }
 	}
 	return list, column, nil
 }
@@ -186,7 +186,7 @@ var writtenDecimals = regexp.MustCompile(`[.,](\d+)\D*$`)
 
 // defaultTolerance allows for the rounding of the expected numbers to their last decimal, and for
 // [floatTolerance] of each one or of their median.
-func defaultTolerance(list []rows.Row, column int) func(float64) float64 {
+func defaultTolerance(list []rows.Row, column int) func(expected, statedError float64) float64 {
 	sizes, decimals := []float64{0}, 0
 	for _, row := range list {
 		if v, err := strconv.ParseFloat(row.Label, 64); err == nil && column >= 0 {
@@ -198,14 +198,18 @@ func defaultTolerance(list []rows.Row, column int) func(float64) float64 {
 		}
 	}
 	slices.Sort(sizes)
-	return func(v float64) float64 {
-		return math.Pow10(-decimals)/2 + floatTolerance*max(math.Abs(v), sizes[len(sizes)/2])
+	return func(v, statedError float64) float64 {
+		return math.Pow10(-decimals)/2 + floatTolerance*max(math.Abs(v), sizes[len(sizes)/2]) + statedError
 	}
 }
 
 // compare compares a cell with the number that its column names. Without one it takes the answer's
 // label or text, or else its first number.
-func (t *CheckedTable) compare(a hostcall.Answer, cell string) error {
+//
+// If the Brain states its error against the exact formula, the cell holds that formula's answer. A
+// number may then differ by its stated error too, and an open label may differ.
+func (t *CheckedTable) compare(s *Sample, cell string) error {
+	a := s.Answer
 	name, text := "", a.Label+a.Text
 	if names := t.manifest.Answer.Numbers; text == "" && len(names) > 0 {
 		name = names[0]
@@ -217,7 +221,8 @@ func (t *CheckedTable) compare(a hostcall.Answer, cell string) error {
 	}
 	got, numeric := a.Get(name)
 	if !numeric {
-		if want, known := rows.Label(cell, t.manifest, t.texts); !known || want != text {
+		mayDiffer := s.LabelOpen && stated.AgainstFormula(t.manifest)
+		if want, known := rows.Label(cell, t.manifest, t.texts); !known || want != text && !mayDiffer {
 			return fmt.Errorf("the answer is %.80q, expected %.80q", text, cell)
 		}
 		return nil
@@ -230,8 +235,8 @@ func (t *CheckedTable) compare(a hostcall.Answer, cell string) error {
 	if t.LargestError == nil || off > *t.LargestError {
 		t.LargestError = &off
 	}
-	if off > t.tolerance(want) {
-		return fmt.Errorf("%s is %.9g, expected %.9g ± %.2g", name, got, want, t.tolerance(want))
+	if allowed := t.tolerance(want, s.Errors[name]); off > allowed {
+		return fmt.Errorf("%s is %.9g, expected %.9g ± %.2g", name, got, want, allowed)
 	}
 	return nil
 }

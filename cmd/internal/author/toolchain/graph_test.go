@@ -34,7 +34,7 @@ func readFile(t *testing.T, path string) []byte {
 	return data
 }
 
-// gemma returns the directory of an author who followed docs/offer/write-a-brain.md.
+// gemma returns the directory of an author who followed docs/offer/write-by-hand.md.
 func gemma(t *testing.T, language toolchain.Language) string {
 	t.Helper()
 	dir := create(t, language)

@@ -119,6 +119,9 @@ func printBuilt(env *cli.Env, built *toolchain.Built) error {
 	for i, rows := range built.BlockRows {
 		err = errors.Join(err, env.Printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
 	}
+	for _, accuracy := range built.Accuracy {
+		err = errors.Join(err, env.Printf("  accuracy: %s\n", display.Plain(accuracy.String())))
+	}
 	for _, warning := range built.Warnings {
 		err = errors.Join(err, env.Printf("  warning: %s\n", display.Plain(warning)))
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
@@ -42,6 +43,8 @@ type Report struct {
 	Previous *Brain `json:"previous,omitempty"`
 
 	Plans []toolchain.Summary `json:"plans,omitempty"`
+	// Accuracy is empty unless the Brain is written with package calc.
+	Accuracy []planning.Accuracy `json:"accuracy,omitempty"`
 	// Table is nil unless the directory has rows.
 	Table *toolchain.CheckedTable `json:"table,omitempty"`
 	// Compared counts the requests that the previous version was also checked on.
@@ -131,7 +134,15 @@ func (r *Report) writePlans(t *text) {
 		} else {
 			t.addf("steps", "%s%.1f after squeezing", args, p.Steps)
 		}
-		t.addf("error", "%s%s", args, errorText(p))
+
+		// The author of a calc Brain knows neither its outputs nor their units.
+		if r.Accuracy == nil {
+			t.addf("error", "%s%s", args, errorText(p))
+		}
+	}
+
+	for _, accuracy := range r.Accuracy {
+		t.addf("error", "%s", accuracy)
 	}
 }
 
