@@ -34,7 +34,8 @@ func (c *Client) RegisterFrom(
 		return nil, fmt.Errorf("%w: Brain %s is sealed, and registering it would make its model public: "+
 			"use `cerberus seal publish`", ErrUsage, m.Name)
 	}
-	if _, err := c.connect(ctx, false); err != nil {
+	conn, err := c.connect(ctx, false)
+	if err != nil {
 		return nil, err
 	}
 	if m.Model != nil {
@@ -53,9 +54,19 @@ func (c *Client) RegisterFrom(
 		Brain: uint32(number), ModuleDigest: digest[:],
 	})
 	if err != nil {
-		return nil, base.WrapRPC("register module", err)
+		return nil, adviseUpgrade(base.WrapRPC("register module", err), m, int(conn.status.GetLevel()))
 	}
 	return resp.GetVersion(), nil
+}
+
+// adviseUpgrade corrects the advice of a node that is too old to read a valid manifest.
+func adviseUpgrade(err error, m *abi.Manifest, clusterLevel int) error {
+	refusal, ok := errors.AsType[*RPCError](err)
+	if ok && refusal.Reason == "manifest_invalid" && clusterLevel < m.Level() {
+		refusal.Fix = fmt.Sprintf("The manifest needs cluster level %d, and this cluster has level %d. "+
+			"Upgrade every node, then run `cerberus cluster upgrade`.", m.Level(), clusterLevel)
+	}
+	return err
 }
 
 // uploadModel uploads each part of a model after checking it against the manifest.

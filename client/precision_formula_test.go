@@ -76,13 +76,15 @@ func TestOwnErrorIsStated(t *testing.T) {
 	exact.Outputs[0].ErrorPPM = 0
 	node.Install(5, statedtest.Module(t, exact, 8_000_000))
 
-	u := newTrier(t, node.URL)
 	for name, test := range map[string]func(*testing.T, *user){
 		"limit": opensLabelAtLimit, "together": statesErrorsTogether, "detached": statesDetachedError,
 		"verify": verifiesWholeError, "sampled": saysSampled, "unbounded": saysUnbounded,
 		"rerun": advisesRerunIfItHelps,
 	} {
-		t.Run(name, func(t *testing.T) { test(t, u) })
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, newTrier(t, node.URL))
+		})
 	}
 }
 

@@ -42,3 +42,15 @@ func TestOldClusterNeedsUpgradeForErrorRuns(t *testing.T) {
 		t.Errorf("got %v, want the upgrade as the only fix", err)
 	}
 }
+
+func TestOldNodeGetsAdviceToUpgrade(t *testing.T) {
+	t.Parallel()
+	m := &abi.Manifest{Answer: abi.Answer{Errors: abi.ErrorsBounded}}
+	for has, advised := range map[int]bool{level.PublicErrors - 1: true, level.PublicErrors: false} {
+		refusal := &RPCError{Reason: "manifest_invalid", Fix: "Correct the manifest."}
+		err := adviseUpgrade(refusal, m, has)
+		if strings.Contains(err.Error(), "cerberus cluster upgrade") != advised {
+			t.Errorf("at level %d: got %v", has, err)
+		}
+	}
+}

@@ -75,7 +75,7 @@ If the manifest has ` + "`answer.errors`" + `, the client also calls ` + "`decod
 answer can be off. Other Brains never get such a run. It differs from an ordinary run as follows:
 
 - ` + "`result`" + ` returns the output vector followed by one more element, the *radius*. Every
-  element of that output may be off by at most that much. The module recognises the run by this length.
+  element of that output may be off by at most that much. The length identifies the run.
 - For each number of the answer, the module passes its error to ` + "`answer_number`" + `. That is a
   bound on the distance between the number that an ordinary run gives for these outputs, and the
   number that it gives for any outputs within the radii.

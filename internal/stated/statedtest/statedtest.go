@@ -16,8 +16,10 @@ import (
 )
 
 const (
-	// Gain is the factor by which the Brain is wrong, and OwnError the error that it declares.
-	Gain, OwnError = 1.015, 0.016
+	// Gain is the factor by which the Brain is wrong.
+	Gain = 1.015
+	// OwnError is the error that it declares.
+	OwnError = 0.016
 	// Limit is the highest share that is low.
 	Limit = 0.4
 	// BoundedMax is the highest result for which an error run gives a bound.

@@ -184,7 +184,7 @@ func (r *Report) writeRows(t *text) {
 		line += fmt.Sprintf("; the largest difference from %s is %.2g", table.Column, *table.LargestError)
 	}
 	if table.Open > 0 {
-		line += fmt.Sprintf("; encryption could change the label in %d", table.Open)
+		line += fmt.Sprintf("; the error could change the label in %d", table.Open)
 	}
 	if len(table.Unassigned) > 0 {
 		line += "; no column for " + strings.Join(table.Unassigned, ", ")

@@ -100,8 +100,10 @@ func TestOwnErrorHasAColumn(t *testing.T) {
 		Formula: client.FormulaBounded, Numbers: map[string]float64{"a": 0.25},
 	}
 
+	answers := []csvask.Answer{{Result: &client.Result{Precision: precision}}}
+
 	var out strings.Builder
-	err := csvask.Write(&out, table, []csvask.Answer{{Result: &client.Result{Precision: precision}}}, ',')
+	err := csvask.Write(&out, table, answers, ',')
 	if got := out.String(); err != nil || !strings.Contains(got, ",stated error\n") ||
 		!strings.HasSuffix(got, ",0.25\n") {
 		t.Errorf("got %q, %v", got, err)
