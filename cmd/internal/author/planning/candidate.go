@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,8 +17,14 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// million is the error_ppm of an error as large as the bound.
-const million = 1_000_000
+const (
+	// million is the error_ppm of an error as large as the bound.
+	million = 1_000_000
+	// degreeMin is the degree that the planner gives a series for which a layout has none.
+	degreeMin = 3
+	// seriesMax bounds the series of a Program, each of which lengthens the search.
+	seriesMax = 32
+)
 
 // A layout is what the planner is told for one combination of public arguments.
 type layout struct {
@@ -59,8 +66,7 @@ type output struct {
 }
 
 type series struct {
-	Site   string `json:"site"`
-	Degree int    `json:"degree"`
+	Site string `json:"site"`
 }
 
 type step struct {
@@ -102,10 +108,14 @@ func parseCandidate(response entries, l layout) (*candidate, error) {
 		return nil, errResponse
 	}
 
-	c.layout.Degrees = make([]int, len(c.Series))
-	for i, s := range c.Series {
-		c.layout.Degrees[i] = s.Degree
+	if len(c.Series) > seriesMax {
+		return nil, &MistakeError{fmt.Sprintf("%s: the node would need more than %d series; join values of "+
+			"one range, and apply the function to all of them at once", c.Series[seriesMax].Site, seriesMax)}
 	}
+
+	// The degrees are those that were asked for, so that no response can keep the search from ending.
+	c.layout.Degrees = slices.Repeat([]int{degreeMin}, len(c.Series))
+	copy(c.layout.Degrees, l.Degrees)
 	return c, nil
 }
 
@@ -145,7 +155,8 @@ func (o output) errorPPM(sealed bool) float64 {
 
 // fitError returns the stated error of constants and series, in the author's unit.
 func (o output) fitError(sealed bool) float64 {
-	return o.errorPPM(sealed) / million * float64(o.Bound) * o.Unit
+	// The conversion keeps every machine from fusing the product with a later sum.
+	return float64(o.errorPPM(sealed) / million * float64(o.Bound) * o.Unit)
 }
 
 // addTo adds the candidate's vectors and tensor to a manifest, and returns the model with its

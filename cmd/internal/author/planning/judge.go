@@ -17,6 +17,8 @@ import (
 // more levels than the last has keeps no precision.
 func parameterSets() []string { return []string{"ckks-13", "ckks-14", "ckks-15"} }
 
+var errUnusedSecret = errors.New("the node does not use the secret table; use it, or remove it")
+
 // A trial is a candidate as a Brain of its own, with one parameter set.
 type trial struct {
 	*candidate
@@ -64,6 +66,9 @@ func (c *candidate) priceWith(d *description, params string) (*trial, error) {
 		m.Request[i].Public = false
 	}
 	model := alone.addTo(m, nil, d.sealed())
+	if d.sealed() && model == nil {
+		return nil, errUnusedSecret
+	}
 	if err := m.Check(); err != nil {
 		return nil, err
 	}

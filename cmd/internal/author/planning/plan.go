@@ -170,7 +170,9 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 		if err != nil {
 			return nil, err
 		}
-		if !t.passes() || chosen.ToleranceBits > t.toleranceBits {
+
+		promised := chosen.ToleranceBits >= min(1, t.toleranceBits) && chosen.ToleranceBits <= t.toleranceBits
+		if !t.passes() || !promised {
 			return nil, errInaccurate
 		}
 		trials = append(trials, t)

@@ -65,7 +65,7 @@ func (t *trial) roundTo(answerBits int) error {
 	t.seal.answerBits = answerBits
 	t.encryption = nil
 	for _, o := range t.Outputs {
-		t.encryption = append(t.encryption, totals[o.Name]*o.Unit-o.fitError(true))
+		t.encryption = append(t.encryption, float64(totals[o.Name]*o.Unit)-o.fitError(true))
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func (c *candidate) raisedDegrees(sealed bool) []int {
 	}
 
 	degrees := slices.Clone(c.layout.Degrees)
-	degrees[blamed] = 2*degrees[blamed] + 1
+	degrees[blamed] = min(2*degrees[blamed]+1, abi.PolyDegreeMax)
 	return degrees
 }
 

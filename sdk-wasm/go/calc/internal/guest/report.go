@@ -113,8 +113,8 @@ func describePlan(f *formula.Formula, publicValues []string, result *lower.Resul
 		"arguments", object(arguments...),
 		"inputs", array(inputs, verbatim),
 		"outputs", array(outputs, verbatim),
-		"series", array(result.Series, func(s lower.Series) string {
-			return object("site", quote(s.Site.String()), "degree", strconv.Itoa(s.Degree))
+		"series", array(result.Series, func(site formula.Site) string {
+			return object("site", quote(site.String()))
 		}),
 		"tensor", quote(tensorName(result.Plan.Tensor)),
 		"frac", strconv.Itoa(lower.FractionBits),

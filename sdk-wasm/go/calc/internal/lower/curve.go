@@ -111,7 +111,7 @@ func (l *lowering) series(forms []form, function enclosure) []form {
 	if index := len(l.Series); index < len(l.choices.Degrees) {
 		degree = l.choices.Degrees[index]
 	}
-	l.Series = append(l.Series, Series{l.node.Site, degree})
+	l.Series = append(l.Series, l.node.Site)
 
 	fitted := series.Fit(target.At, degree)
 	bound := fitted.Bound(target)

@@ -35,7 +35,8 @@ type Result struct {
 	// InputBound is the bound of every input.
 	InputBound int
 	Outputs    []Output
-	Series     []Series
+	// Series has the line of each series.
+	Series []formula.Site
 }
 
 // An Output describes the register of a Decrypt.
@@ -47,12 +48,6 @@ type Output struct {
 	// Errors add up to a bound on the register's distance from the formula. The first is that of
 	// rounding, and the others are those of the series.
 	Errors []float64
-}
-
-// A Series is a fitted function of the Program.
-type Series struct {
-	Site   formula.Site
-	Degree int
 }
 
 type lowering struct {

@@ -29,9 +29,9 @@ const (
 // scaleFor returns a scale that fills a register up to gain. Unless centred is set, it avoids an
 // offset where that loses little, since a product of such registers needs no further terms.
 func scaleFor(values interval.Interval, gain float64, centred bool) Scale {
-	if values.IsPoint() {
-		return Scale{values.Low, max(values.Magnitude()*floatError, 0x1p-500)}
-	}
+	// Subtracting the offset rounds, which matters for a range that is narrow for its size.
+	values = values.Widen(16*floatError*values.Magnitude() + 0x1p-500)
+
 	if centred || values.Radius() < values.Magnitude()/8 {
 		return Scale{values.Middle(), values.Radius() * room / gain}
 	}
