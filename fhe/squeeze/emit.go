@@ -217,7 +217,7 @@ func (e *emitter) value(id valueID, v value) {
 			Scale: scale,
 		})
 	case opTensor:
-		a, b := e.bring(v.a, level), e.bring(v.b, level)
+		a, b := e.operand(id, v.a), e.operand(id, v.b)
 		out = e.step(fhe.Step{Op: fhe.StepTensor, A: a, B: b, Level: level, Scale: scale})
 	case opRelin:
 		e.plan.Relin = true
@@ -262,7 +262,7 @@ func (e *emitter) rotate(id valueID, v value, level int) fhe.Reg {
 	if e.turnsWhole(id, v.a) {
 		a = e.wide[v.a]
 	} else {
-		a = e.bring(v.a, level)
+		a = e.operand(id, v.a)
 	}
 	if e.hoisted.hoisted(place{v.a, level}) {
 		var ok bool
@@ -287,6 +287,14 @@ func (e *emitter) needKey(element uint64, by int) {
 		e.galois[element] = by
 		e.plan.Galois = append(e.plan.Galois, element)
 	}
+}
+
+// operand returns the register of an operand of a product or a rotation, at the level of that user.
+func (e *emitter) operand(user, id valueID) fhe.Reg {
+	if e.lev.cut[user] {
+		return e.drop(id, e.lev.of[user])
+	}
+	return e.bring(id, e.lev.of[user])
 }
 
 // bring returns the register of a value at a level, at the scale that such values have

@@ -3,6 +3,7 @@ package squeeze
 import (
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -33,19 +34,25 @@ type folds struct {
 	argument []fraction
 	// uses counts how often a node's result is taken.
 	uses []int
+
+	// The other fields belong to the frugal rules. absorbed marks the products with a number that
+	// their operands have taken, and late the nodes that a small number went into.
+	absorbed, late []bool
+	// scaled has the series that are evaluated in a scaled basis, and lane the half of the slots that
+	// the terms of a paired series' argument fill.
+	scaled map[fhe.NodeID]scaledSeries
+	lane   []lane
 }
 
 // findFolds goes through the polynomials, the last one first, since a polynomial can take a
 // factor into its own coefficients. The precise rules fold nothing: the products are rounded, and
 // the noise bound cannot see a term that was rounded to zero.
-func (l *lowerer) findFolds() error {
+func (l *lowerer) findFolds(order []fhe.NodeID) error {
 	count := len(l.prog.Nodes)
 	l.folds = folds{
 		factor: make([]fraction, count), argument: make([]fraction, count),
-		uses: make([]int, count),
-	}
-	if !l.passes.has(PassFold) || l.passes.precise {
-		return nil
+		uses: make([]int, count), absorbed: make([]bool, count), late: make([]bool, count),
+		scaled: make(map[fhe.NodeID]scaledSeries), lane: make([]lane, count),
 	}
 	for id, n := range l.prog.Nodes {
 		if l.same[id] != fhe.NodeID(id) {
@@ -58,20 +65,44 @@ func (l *lowerer) findFolds() error {
 	for _, o := range l.prog.Outputs {
 		l.uses[l.same[o.Node]] += 2 // a result stays as it is
 	}
-	for i := count - 1; i >= 0; i-- {
-		id := fhe.NodeID(i)
-		n := l.prog.Nodes[id]
-		if l.same[id] != id || (n.Op != fhe.NodePoly && n.Op != fhe.NodeChebyshev) {
+	if !l.passes.has(PassFold) || l.passes.precise {
+		return nil
+	}
+	for at, id := range slices.Backward(order) {
+		if l.same[id] != id {
 			continue
 		}
-		s, err := l.series(id)
-		if err != nil {
-			return fmt.Errorf("node %d, %s: %w", id, n.Op, err)
+		if err := l.findFold(id, order[:at]); err != nil {
+			return fmt.Errorf("node %d, %s: %w", id, l.prog.Nodes[id].Op, err)
 		}
-		if f, ok := s.wanted(); ok && l.takes(n.A) {
-			l.give(n.A, f)
-			l.argument[id] = f
+	}
+	return nil
+}
+
+// findFold passes the factor that a node asks for on to its operand.
+func (l *lowerer) findFold(id fhe.NodeID, before []fhe.NodeID) error {
+	n := l.prog.Nodes[id]
+	if l.passes.frugal && n.Op == fhe.NodeMulPlain {
+		return l.absorb(id)
+	}
+	if n.Op != fhe.NodePoly && n.Op != fhe.NodeChebyshev {
+		return nil
+	}
+
+	if l.passes.frugal && n.Op == fhe.NodeChebyshev {
+		err := l.scaleSeries(id, before)
+		if _, chosen := l.scaled[id]; chosen || err != nil {
+			return err
 		}
+	}
+
+	s, err := l.series(id)
+	if err != nil {
+		return err
+	}
+	if f, ok := s.wanted(); ok && l.takes(n.A) {
+		l.give(n.A, f)
+		l.argument[id] = f
 	}
 	return nil
 }

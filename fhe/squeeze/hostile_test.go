@@ -118,16 +118,18 @@ func TestExtremePrograms(t *testing.T) {
 				"x": {Digest: model.Digest(), Type: abi.Int8, Count: 2 * length},
 			}}
 		}
-		c, err := squeeze.CompileWith(prog, model, encode.New(), opts)
-		if err != nil {
-			continue
-		}
-		compiled++
-		if _, err := c.Noise(); c.Plan.Check() != nil || err != nil {
-			t.Errorf("seed %d: %v, noise %v\n%s", seed, c.Plan.Check(), err, prog.Text())
+		for _, opts.Version = range []squeeze.Version{"", squeeze.VersionCalc} {
+			c, err := squeeze.CompileWith(prog, model, encode.New(), opts)
+			if err != nil {
+				continue
+			}
+			compiled++
+			if _, err := c.Noise(); c.Plan.Check() != nil || err != nil {
+				t.Errorf("seed %d: %v, noise %v\n%s", seed, c.Plan.Check(), err, prog.Text())
+			}
 		}
 	}
-	if compiled < 40 {
+	if compiled < 80 {
 		t.Errorf("only %d Programs were compiled", compiled)
 	}
 }

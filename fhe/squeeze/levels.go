@@ -26,6 +26,10 @@ type levels struct {
 	// with constants leave the scale alone, since a constant can be encoded at any scale. S is what
 	// the inputs declare; with small scales, what becomes that at level 0.
 	chain []fhe.Scale
+	// own has the values whose scale is not that of their level, and cut the products and rotations
+	// that take their operands at the scales that these have. See [scaler].
+	own map[valueID]fhe.Scale
+	cut map[valueID]bool
 }
 
 // assignLevels gives every value its level and every level its scale. It returns
@@ -142,6 +146,9 @@ func (lev *levels) scaleAt(v value, level int) fhe.Scale {
 // scale returns the scale at which a value is computed: what its rescales will make the
 // settled scale.
 func (lev *levels) scale(id valueID, v value) fhe.Scale {
+	if own, ok := lev.own[id]; ok {
+		return own
+	}
 	level := lev.of[id]
 	s := lev.scaleAt(v, level-v.pending)
 	for i := range v.pending {

@@ -89,6 +89,10 @@ type lowerer struct {
 	ahead []int
 	// halves has another form of some polynomials of a block.
 	halves map[valueID]halves
+	// sums has the nodes whose rotations an addition may share, see [lowerer.joinSums].
+	sums map[fhe.NodeID]rotatedSum
+	// halfOf has the series that were evaluated in pairs.
+	halfOf map[fhe.NodeID]pairHalf
 	folds
 	// bootstraps marks the bound nodes that bootstrap. The other fields cache the rotations of each
 	// period, and the bootstrap's matrices.
@@ -111,25 +115,28 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 		},
 		prog: prog, model: model, passes: passes, baby: baby, same: shareNodes(prog),
 		halves: make(map[valueID]halves), routers: make(map[int]*router),
+		sums: make(map[fhe.NodeID]rotatedSum), halfOf: make(map[fhe.NodeID]pairHalf),
 	}
 	if prog.Params.Bootstraps() {
 		l.graph.floor = fhe.BootstrapFloor
 	}
-	if err := l.findFolds(); err != nil {
+	order := nodeOrder(prog, passes.paired)
+	if err := l.findFolds(order); err != nil {
 		return nil, err
 	}
 	if err := l.findAhead(); err != nil {
 		return nil, err
 	}
-	for id, n := range prog.Nodes {
-		if !n.Type.Encrypted {
+	for _, id := range order {
+		n := prog.Nodes[id]
+		if !n.Type.Encrypted || l.vectors[id] != nil { // the second series of a pair
 			continue
 		}
-		if first := l.same[id]; first != fhe.NodeID(id) {
+		if first := l.same[id]; first != id {
 			l.vectors[id], l.water[id] = l.vectors[first], l.water[first]
 			continue
 		}
-		v, err := l.node(fhe.NodeID(id), n)
+		v, err := l.node(id, n)
 		if err == nil {
 			err = l.graph.err
 		}
@@ -171,6 +178,9 @@ func (l *lowerer) findAhead() error {
 			depth = ceilLog2(n.Degree)
 		default: // the other kinds add
 		}
+		if l.absorbed[id] {
+			depth = 0
+		}
 		for _, operand := range n.Operands() {
 			l.ahead[operand] = max(l.ahead[operand], l.ahead[id]+depth)
 		}
@@ -205,6 +215,9 @@ func (l *lowerer) node(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 	case fhe.NodeInput:
 		return l.input(id, n), nil
 	case fhe.NodeAdd, fhe.NodeSub:
+		if sum, ok := l.joinSums(n); ok {
+			return l.finish(id, sum), nil
+		}
 		return l.linear(id, n)
 	case fhe.NodeNeg:
 		l.water[id] = l.water[n.A]
@@ -240,8 +253,14 @@ func (l *lowerer) slots(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 		l.graph.factor(y, 0)
 		return []valueID{l.graph.product(x, y)}, nil
 	case fhe.NodeMulPlain:
+		if l.absorbed[id] {
+			return []valueID{x}, nil
+		}
 		k, err := l.slotsConstant(id, n.B, period)
-		return []valueID{l.graph.scaled(x, k)}, err
+		if err != nil {
+			return nil, err
+		}
+		return []valueID{l.scaledNode(n.A, k)}, nil
 	case fhe.NodeRotate:
 		return []valueID{l.rotated(x, n.By*l.places, period)}, nil
 	case fhe.NodeBound:
@@ -256,6 +275,9 @@ func (l *lowerer) slots(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 	case fhe.NodeMatVec, fhe.NodeMatMul:
 		return l.matVec(id, n, x)
 	case fhe.NodePoly, fhe.NodeChebyshev:
+		if _, ok := l.scaled[id]; ok {
+			return l.scaledSeries(id)
+		}
 		series, err := l.series(id)
 		if err != nil {
 			return nil, err
@@ -386,7 +408,7 @@ func (l *lowerer) addends(id, c fhe.NodeID, negate bool) ([]int, error) {
 		return l.wideConstants(id, values, frac), nil
 	}
 	if t.Packing == abi.PackSlots {
-		return []int{l.slotsValues(values, l.period(id), frac)}, nil
+		return []int{l.nodeValues(id, values, l.period(id), frac)}, nil
 	}
 	var out []int
 	for _, chunk := range chunks(l.passes.layout.forEachRow(values), l.prog.Params.N()) {
@@ -428,7 +450,18 @@ func (l *lowerer) slotsConstant(id, c fhe.NodeID, period int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return l.slotsValues(values, period, frac), nil
+	return l.nodeValues(id, values, period, frac), nil
+}
+
+// nodeValues is [lowerer.slotsValues] for a node that may fill only one lane of a pair.
+func (l *lowerer) nodeValues(id fhe.NodeID, values []int64, period, frac int) int {
+	if l.lane[id] == secondLane {
+		values = append(make([]int64, period/l.places), values...)
+	}
+	if l.lane[id] != noLane {
+		period *= 2
+	}
+	return l.slotsValues(values, period, frac)
 }
 
 // slotsValues interns a constant, every element once for each place.
@@ -455,7 +488,8 @@ func (l *lowerer) slotsDot(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []valueID{l.fold(l.graph.scaled(l.vectors[n.A][0], k), l.places, period)}, nil
+	product := giantStep{sum: partial{l.term(id, l.vectors[n.A][0], k), true}}
+	return l.finish(id, rotatedSum{[]giantStep{product}, l.places, period, l.late[id]}), nil
 }
 
 // coeffsDot multiplies each ciphertext with its part of the constant, arranged so that the

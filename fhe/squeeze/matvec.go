@@ -98,12 +98,12 @@ func (l *lowerer) matVec(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error
 			diagonals = diagonals[1:]
 			diagonal := m.diagonal(d, step.by)
 			k := g.constant(fhe.ArrangeSlots, len(diagonal), diagonal, frac)
-			step.sum.add(g, g.scaled(g.rotated(x, (d-step.by)*m.batch), k))
+			step.sum.add(g, l.term(id, g.rotated(x, (d-step.by)*m.batch), k))
 		}
 		step.by *= m.batch
 		steps = append(steps, step)
 	}
-	return []valueID{l.fold(l.giantSteps(steps), m.r*m.batch, max(m.r, m.c)*m.batch)}, nil
+	return l.finish(id, rotatedSum{steps, m.r * m.batch, max(m.r, m.c) * m.batch, l.late[id]}), nil
 }
 
 // diagonals returns the numbers of those that are not zero, ascending; at least one.

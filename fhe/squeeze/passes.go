@@ -60,6 +60,8 @@ type passes struct {
 	run []Pass
 	// spreads are the inputs to spread, see [cheapestPlan].
 	spreads map[fhe.NodeID]fhe.Spread
+	// paired lets two series share a ciphertext, see [frugalPlan].
+	paired bool
 	// layout and sparse are zero except for [VersionBlock], see [blockPlan].
 	layout Block
 	sparse map[fhe.NodeID]bool

@@ -53,8 +53,9 @@ func OptionsFor(m *abi.Manifest, args abi.Args) Options {
 
 // OptionsFor returns the options that a manifest declares for a Program with these public
 // arguments. Every party that compiles a registered Brain uses these options, so that all get the
-// same Plan.
+// same Plan. For some manifests they name [VersionCalc] in place of v.
 func (v Version) OptionsFor(m *abi.Manifest, args abi.Args) Options {
+	v = v.forManifest(m)
 	o := Options{
 		Version: v, Outputs: m.OutputsFor(args), RotationKeysMax: m.RotationKeysMax,
 		ToleranceBits: m.ToleranceBits,
@@ -177,6 +178,9 @@ func relaxedPlan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, *r
 		if prog.Params.Bootstraps() { // the set has fixed keys
 			return planWith(prog, model, passes, bounds, keyBudget{})
 		}
+		if rules.frugal {
+			return frugalPlan(prog, model, passes, bounds, opts.RotationKeysMax)
+		}
 		return cheapestPlan(prog, model, passes, bounds, opts.RotationKeysMax)
 	}
 	e, err := plan(relaxed.prog)
@@ -232,6 +236,9 @@ func planWith(
 	}
 	if err := lev.checkOutputs(prog, low, bounds); err != nil {
 		return nil, err
+	}
+	if passes.frugal && passes.has(PassRescale) {
+		lev.chooseOwnScales(low.graph, low.outputs(prog))
 	}
 	hoisted := rotationCounts{}
 	if passes.has(PassHoist) {

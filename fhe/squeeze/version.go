@@ -108,6 +108,8 @@ type rules struct {
 	digitWidth forest.DigitWidth
 	// precise selects the choices that keep the proven error small. See [Version.rulesFor].
 	precise bool
+	// frugal selects the further rules of [VersionCalc].
+	frugal bool
 }
 
 // all returns the rules of every version, newest first.
@@ -168,7 +170,7 @@ func (v Version) rules() (*rules, error) {
 		return forestRules(), nil
 	}
 	one, many := v.one()
-	list := all()
+	list := append(all(), calcRules())
 	i := slices.IndexFunc(list, func(r *rules) bool { return r.version == one })
 	if i < 0 {
 		return nil, fmt.Errorf("%w: %.80q; this binary supports %v", ErrVersion, v, Versions())
@@ -201,6 +203,7 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 	if r.precise = need == level.Curves; prog.Params.Bootstraps() {
 		r.lossy = nil
 	}
+	r.frugal = r.frugal && need == 0 && isShort(prog)
 	return r, nil
 }
 
@@ -209,10 +212,10 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 // they have and try, and a new version changes it only for the Plans that it changes.
 func firstMaker(made *fhe.Plan, prog *fhe.Program, model fhe.Model, opts Options) Version {
 	maker := opts.Version.For(prog)
-	if maker == VersionBlock || maker.forForests() {
+	one, many := maker.one()
+	if maker == VersionBlock || maker.forForests() || one == VersionCalc {
 		return maker
 	}
-	one, many := maker.one()
 	text := made.Text()
 	for _, older := range slices.Backward(all()) {
 		if older.version == one {
