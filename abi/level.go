@@ -16,6 +16,10 @@ func (m *Manifest) Level() int {
 		!m.plainNames() {
 		need = max(need, level.ExtendedManifests)
 	}
+	typed := func(f Field) bool { return f.Type == FieldArray || f.Type == FieldBoolean }
+	if slices.ContainsFunc(m.Request, typed) {
+		need = max(need, level.TypedRequests)
+	}
 	if m.IsLanguage() {
 		need = max(need, level.Language)
 	}
@@ -30,6 +34,9 @@ func (m *Manifest) Level() int {
 	}
 	if m.StatesErrors() {
 		need = max(need, level.StatedErrors)
+	}
+	if m.StatesErrors() && !m.IsSealed() || m.Answer.Errors != "" {
+		need = max(need, level.PublicErrors)
 	}
 	return need
 }

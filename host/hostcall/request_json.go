@@ -3,8 +3,10 @@ package hostcall
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -15,35 +17,40 @@ const (
 	kindText
 	kindNumber
 	kindNumbers
-	kindOther
+	kindArray
+	kindBoolean
 )
 
 // String names the kind for error messages.
 func (k valueKind) String() string {
 	return [...]string{
-		"absent", "a string", "a number", "an object of numbers", "true, false, null or an array",
+		"absent", "a string", "a number", "an object of numbers", "an array", "true or false",
 	}[k]
 }
 
 // value is one member of a request document.
 type value struct {
-	kind    valueKind
-	text    string
-	number  float64
-	numbers map[string]float64
+	kind     valueKind
+	text     string
+	number   float64
+	numbers  map[string]float64
+	elements []float64
 }
 
 // parser reads the one form that a request can have: an object whose members are strings,
-// numbers and objects of numbers. encoding/json alone would let a later member replace an
-// earlier one of the same name.
-type parser struct{ dec ingest.Tokenizer }
+// numbers, Booleans, and objects or arrays of numbers. encoding/json alone would let a later member
+// replace an earlier one of the same name.
+type parser struct {
+	dec      ingest.Tokenizer
+	manifest *abi.Manifest
+}
 
-func parseObject(doc string) (map[string]value, error) {
+func parseObject(m *abi.Manifest, doc string) (map[string]value, error) {
 	dec, valid := ingest.NewTokenizer(doc)
 	if !valid {
 		return nil, syntaxError(doc)
 	}
-	p := parser{dec}
+	p := parser{dec, m}
 	if t, err := dec.Token(); err != nil || t != json.Delim('{') {
 		return nil, requestError("", "is not a JSON object")
 	}
@@ -106,12 +113,58 @@ func (p parser) member(name string) (value, error) {
 			return value{}, notFinite(name)
 		}
 		return value{kind: kindNumber, number: v}, nil
+	case bool:
+		if t {
+			return value{kind: kindBoolean, number: 1}, nil
+		}
+		return value{kind: kindBoolean}, nil
 	case json.Delim:
 		if t == '{' {
 			return p.object(name)
 		}
+		return p.array(name)
 	}
-	return value{}, requestError(name, "is %s, which is not a valid field type", kindOther)
+	return value{}, requestError(name, "is null, which is not a valid field type")
+}
+
+// array reads the elements of an array, and its closing bracket.
+func (p parser) array(name string) (value, error) {
+	if f, _ := p.manifest.Field(name); f.Type != abi.FieldArray {
+		return value{}, requestError(name, "is an array, but the schema has no array of that name; its "+
+			"fields are %s", fieldNames(p.manifest))
+	}
+
+	v := value{kind: kindArray}
+	for {
+		t, err := p.dec.Token()
+		if err != nil {
+			return value{}, requestError(name, "is not JSON")
+		}
+		if t == json.Delim(']') {
+			return v, nil
+		}
+
+		number, _ := t.(json.Number)
+		x, err := number.Float64()
+		if err != nil {
+			return value{}, elementError(fmt.Sprintf("%s[%d]", name, len(v.elements)), t)
+		}
+		v.elements = append(v.elements, x)
+	}
+}
+
+// elementError returns the error for an element of an array that is not a finite number.
+func elementError(at string, t json.Token) error {
+	_, isNumber := t.(json.Number)
+	switch {
+	case isNumber:
+		return notFinite(at)
+	case t == nil:
+		return requestError(at, "is null, but every element needs a number")
+	case t == json.Delim('['):
+		return requestError(at, "is an array, not a number: flatten the outer array")
+	}
+	return requestError(at, "is not a number")
 }
 
 func (p parser) object(name string) (value, error) {
