@@ -73,8 +73,8 @@ func frugalPlan(
 	return best, err
 }
 
-// isShort reports whether a Program is small enough for the frugal rules, whose searches would let a
-// long one take a node's time.
+// isShort reports whether a Program is small enough for the frugal rules, whose searches would let
+// a long one take a node's time.
 func isShort(prog *fhe.Program) bool {
 	const nodesMax, seriesMax = 1 << 12, 64
 

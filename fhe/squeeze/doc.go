@@ -29,6 +29,11 @@
 // A version for which [Version.Many] holds compiles a Plan for many questions at once (many.go);
 // only the positions of elements in the slots differ.
 //
+// [VersionCalc] (calc.go) adds rules for short formulas to these passes. Products with one number
+// disappear into earlier constants (absorb.go), sums share their rotations (rotated_sum.go), and
+// Chebyshev series are evaluated in a scaled basis, alone or in pairs (scaled_choice.go,
+// scaled_series.go). Constants make up for the scales of different levels (own_scales.go).
+//
 // [Count] reports the cost of a Plan, [Ablate] the saving of each lossless pass, and [AblateLossy]
 // the saving and loss of the lossy passes. [Picture] draws a Plan.
 //

@@ -10,9 +10,9 @@ import (
 const ownScaleBits = 4
 
 // A scaler saves the rescales that only give a value the scale of a lower level. A product or a
-// rotation takes such a value just cut to its level. The small difference in scale is made up for by
-// constants, which can be encoded at any scale: those that make the other factor, or those that the
-// result is multiplied by.
+// rotation takes such a value just cut to its level. The small difference in scale is made up for
+// by constants, which can be encoded at any scale: those that make the other factor, or those that
+// the result is multiplied by.
 type scaler struct {
 	*levels
 

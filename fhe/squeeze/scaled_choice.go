@@ -9,12 +9,13 @@ import (
 )
 
 // The frugal rules evaluate a Chebyshev series of t in the basis D_k = 2 r^k T_k(t), for a ratio r
-// from 1/2 to 1. The constants that make the argument take the factor 2r. Every D_k is monic in D_1,
-// and a smaller r makes the leading coefficient larger.
+// from 1/2 to 1. The constants that make the argument take the factor 2r. Every D_k is monic in
+// D_1, and a smaller r makes the leading coefficient larger.
 //
-// That matters if the degree is one below a power of two. The innermost quotient is then a cubic that
-// has no level left for its coefficients, so its leading term c D_3 needs a product of its own. If c
-// is not too small, that term can stand for D_3 in all other terms, and D_3 is never computed.
+// That matters if the degree is one below a power of two. The innermost quotient is then a cubic
+// that has no level left for its coefficients, so its leading term c D_3 needs a product of its
+// own. If c is not too small, that term can stand for D_3 in all other terms, and D_3 is never
+// computed.
 
 // ratioBits is the number of fractional bits of r.
 const ratioBits = 6
@@ -58,7 +59,8 @@ func (l *lowerer) scaleSeries(id fhe.NodeID, before []fhe.NodeID) error {
 }
 
 // pairs reports whether a node can share a ciphertext with the series that follows it in the order.
-// Their arguments are sums, and those come before all series of a stage, so neither needs the other.
+// Their arguments are sums, and those come before all series of a stage, so neither needs the
+// other.
 func (l *lowerer) pairs(a, b fhe.NodeID) bool {
 	first, second := l.prog.Nodes[a], l.prog.Nodes[b]
 
@@ -106,29 +108,32 @@ func (l *lowerer) scaleTogether(ids ...fhe.NodeID) (bool, error) {
 	if ratios == nil && shared {
 		shared, ratios = false, bestRatios(all, degree, false)
 	}
+	if ratios == nil {
+		return false, nil
+	}
 
-	for i, ratio := range ratios {
-		twice := fraction{mantissa: ratio, frac: ratioBits - 1}
+	for i, id := range ids {
+		twice := fraction{mantissa: ratios[i], frac: ratioBits - 1}
 		product, frac, err := twice.times([]int64{all[i].scale.mantissa}, all[i].scale.frac)
 		if err != nil {
 			return false, err
 		}
 
-		argument := l.prog.Nodes[ids[i]].A
+		argument := l.prog.Nodes[id].A
 		l.give(argument, fraction{mantissa: product[0], frac: frac})
-		l.argument[ids[i]] = all[i].scale
+		l.argument[id] = all[i].scale
 
-		choice := scaledSeries{ratio: ratio, shared: shared}
+		choice := scaledSeries{ratio: ratios[i], shared: shared}
 		if len(ids) > 1 {
 			choice.pair = ids
 			for _, term := range l.elementwiseSum(argument) {
 				l.lane[term] = firstLane + lane(i)
 			}
 		}
-		l.scaled[ids[i]] = choice
+		l.scaled[id] = choice
 	}
 
-	return ratios != nil, nil
+	return true, nil
 }
 
 // bestRatios returns the ratio with the smallest error for each series, when it is evaluated as one
