@@ -148,8 +148,11 @@ func randomFormula(t testing.TB, seed uint64) frozenCase {
 	case 1:
 		result = f.shrunk(f.randomSeries(rows, 31, x), formulaOne>>f.rng.IntN(6))
 	case 2:
-		first := f.linear(rows, formulaOne, f.randomSeries(rows, 15, y, z), y)
-		result = f.product(first, f.randomSeries(rows, 15, z))
+		a, b := f.randomSeries(rows, 15, y, z), f.randomSeries(rows, 15, z)
+		if f.rng.IntN(2) == 0 {
+			a, b = b, a
+		}
+		result = f.product(f.linear(rows, 4*formulaOne, a, pick(f.rng, x, y, y)), b)
 	case 3:
 		result = f.linear(rows, 8*formulaOne,
 			f.randomSeries(rows, 31, x), f.randomSeries(rows, 31, y), f.randomSeries(rows, 31, y, z))
@@ -173,6 +176,9 @@ func compileAs(of frozenCase, v squeeze.Version) (*fhe.Compiled, error) {
 	return squeeze.CompileWith(of.program, of.model, encode.New(), of.options)
 }
 
+// lostBitsMax is the most proven bits that the rules for calc may cost.
+const lostBitsMax = 0.75
+
 // lostBits returns the most proven bits that an output has fewer than in the other Plan.
 func lostBits(c, other *fhe.Compiled) float64 {
 	lost, before := math.Inf(-1), sure(other.Guarantee()).Outputs
@@ -186,9 +192,7 @@ func lostBits(c, other *fhe.Compiled) float64 {
 // TestCalcKeepsResults runs random Programs under encryption, and holds their results to the
 // guarantee, and their guarantees and steps to those of version 6.
 func TestCalcKeepsResults(t *testing.T) {
-	const lostBitsMax = 0.75
-
-	cheaper, count := 0, slowtest.Or[uint64](36, 300)
+	cheaper, count := 0, slowtest.Or[uint64](28, 300)
 	for seed := range count {
 		of := randomFormula(t, seed/4*3+seed%4)
 		if seed%4 == 3 {
@@ -265,8 +269,62 @@ func randomRequest(seed uint64, prog *fhe.Program, plan *fhe.Plan) (
 	return interleave(requests), interleave(results)
 }
 
+// TestCalcKeepsRanges runs Plans of random subsets of the passes without encryption. The guarantee
+// relies on the ranges that the compiler declares, but is too wide to reveal a wrong one.
+func TestCalcKeepsRanges(t *testing.T) {
+	s, curves := newShadow(t, sure(fhe.ParamsByName("insecure-10-8"))), 0
+	for seed := range slowtest.Or[uint64](12, 120) {
+		of := randomFormula(t, seed)
+		of.options.Without = subset(int(seed) * 38) // An even number keeps the pass fold.
+
+		c, err := compileAs(of, squeeze.VersionCalc)
+		if errors.Is(err, fhe.ErrDepth) {
+			continue
+		}
+
+		inputs, want := randomRequest(seed, of.program, sure(c, err).Plan)
+		checkOutputs(t, c.Plan, s.run(t, c, inputs), want, 0x1p-20)
+
+		regs := s.registers(t, c, inputs)
+		for _, curve := range c.Curves {
+			slots := s.slots(s.coefficients(t, regs[curve.Reg], scaleOf(c.Plan, curve.Reg)))
+			for i := range curve.Coeffs[0] {
+				if low, high := curveRange(curve, i); slots[i] < low || slots[i] > high {
+					t.Fatalf("seed %d: slot %d of register %d is %g, outside %g to %g", seed, i, curve.Reg,
+						slots[i], low, high)
+				}
+			}
+			curves++
+		}
+	}
+
+	if curves < 40 {
+		t.Errorf("%d registers are too few to say anything", curves)
+	}
+}
+
+// curveRange samples the polynomial of one slot, and adds some room for the gaps and for rounding.
+func curveRange(curve fhe.Curve, slot int) (low, high float64) {
+	const points = 1024
+
+	low, high = math.Inf(1), math.Inf(-1)
+	for j := range points + 1 {
+		y := float64(curve.Coeffs[0][slot])
+		for k, row := range curve.Coeffs[1:] {
+			y += float64(row[slot]) * 2 * math.Cos(math.Pi*float64(j*(k+1))/points)
+		}
+
+		y = math.Ldexp(y, -curve.Frac)
+		low, high = min(low, y), max(high, y)
+	}
+
+	room := (high-low)*0x1p-13 + 0x1p-22
+
+	return low - room, high + room
+}
+
 // TestCalcSavings holds Programs like those of the three example Brains to their shares of the
-// baseline's steps, and the baseline to that of version 6.
+// baseline's steps, and their guarantees and baselines to those of version 6.
 func TestCalcSavings(t *testing.T) {
 	for _, c := range []struct {
 		name, params string
@@ -281,11 +339,11 @@ func TestCalcSavings(t *testing.T) {
 			x := f.number("x", 32)
 			return f.linear(8, formulaOne, x, f.product(x, x))
 		}},
-		{"quotient of a maximum", "ckks-14", 0.5, func(f formula) bounded {
+		{"quotient of a maximum", "ckks-14", 0.4, func(f formula) bounded {
 			x, y := f.number("x", 1), f.number("y", 1)
 			maximum := f.series(f.linear(1, formulaOne, x, y), 15, 20, -1)
 			inverse := f.series(f.linear(1, formulaOne, f.number("z", 1)), 15, 60, -1)
-			return f.product(f.linear(1, formulaOne, x, y, maximum), inverse)
+			return f.product(f.linear(1, 8*formulaOne, x, y, maximum), inverse)
 		}},
 	} {
 		f := newFormula(t, c.params, 1)
@@ -297,6 +355,12 @@ func TestCalcSavings(t *testing.T) {
 		baseline := sure(squeeze.Preview(prog, fhe.Model{}, options.Baseline()))
 		if share := float64(squeeze.Work(plan)) / float64(squeeze.Work(baseline)); share > c.share {
 			t.Errorf("%s takes %.3f of the baseline's steps", c.name, share)
+		}
+
+		of := frozenCase{program: prog}
+		lost := lostBits(sure(compileAs(of, options.Version)), sure(compileAs(of, squeeze.Version6)))
+		if lost > lostBitsMax {
+			t.Errorf("%s loses %.2f bits", c.name, lost)
 		}
 
 		options.Version = squeeze.Version6

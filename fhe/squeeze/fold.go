@@ -32,16 +32,19 @@ type folds struct {
 	factor []fraction
 	// argument is what the argument of a polynomial was multiplied by.
 	argument []fraction
-	// uses counts how often a node's result is taken.
+	// uses counts how often a node's result is taken, and user is the last node that takes it.
 	uses []int
+	user []fhe.NodeID
 
 	// The other fields belong to the frugal rules. absorbed marks the products with a number that
 	// their operands have taken, and late the nodes that a small number went into.
 	absorbed, late []bool
 	// scaled has the series that are evaluated in a scaled basis, and lane the half of the slots that
-	// the terms of a paired series' argument fill.
+	// a term fills which is added to a paired series or to its argument.
 	scaled map[fhe.NodeID]scaledSeries
 	lane   []lane
+	// bothLanes has, for the product of a pair, the node that holds both factors.
+	bothLanes map[fhe.NodeID]fhe.NodeID
 }
 
 // findFolds goes through the polynomials, the last one first, since a polynomial can take a
@@ -53,6 +56,7 @@ func (l *lowerer) findFolds(order []fhe.NodeID) error {
 		factor: make([]fraction, count), argument: make([]fraction, count),
 		uses: make([]int, count), absorbed: make([]bool, count), late: make([]bool, count),
 		scaled: make(map[fhe.NodeID]scaledSeries), lane: make([]lane, count),
+		user: make([]fhe.NodeID, count), bothLanes: make(map[fhe.NodeID]fhe.NodeID),
 	}
 	for id, n := range l.prog.Nodes {
 		if l.same[id] != fhe.NodeID(id) {
@@ -60,6 +64,7 @@ func (l *lowerer) findFolds(order []fhe.NodeID) error {
 		}
 		for _, operand := range n.Operands() {
 			l.uses[l.same[operand]]++
+			l.user[l.same[operand]] = fhe.NodeID(id)
 		}
 	}
 	for _, o := range l.prog.Outputs {

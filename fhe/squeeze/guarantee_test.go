@@ -179,7 +179,8 @@ func awkwardRequest(rng *rand.Rand, kind int, of frozenCase, c *fhe.Compiled) (
 // TestGuaranteeHolds compares the bound that clients state with encrypted runs.
 func TestGuaranteeHolds(t *testing.T) {
 	// Version 6 is version 5 for every set that has a bound.
-	for i, version := range squeeze.WithMany([]squeeze.Version{squeeze.Version5, squeeze.Version4}) {
+	versions := squeeze.WithMany([]squeeze.Version{squeeze.Version5, squeeze.Version4})
+	for i, version := range append(versions, squeeze.VersionCalc) {
 		t.Run(string(version), func(t *testing.T) {
 			runs, lossy, worst := 0, 0, 0.0
 			for seed := range slowtest.Or(5, 40) {

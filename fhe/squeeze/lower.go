@@ -249,6 +249,10 @@ func (l *lowerer) slots(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 	switch n.Op {
 	case fhe.NodeMul:
 		y := l.vectors[n.B][0]
+		if both, ok := l.bothLanes[id]; ok {
+			x = l.vectors[both][0]
+			y = l.graph.rotated(x, period)
+		}
 		l.graph.factor(x, 0)
 		l.graph.factor(y, 0)
 		return []valueID{l.graph.product(x, y)}, nil
@@ -451,17 +455,6 @@ func (l *lowerer) slotsConstant(id, c fhe.NodeID, period int) (int, error) {
 		return 0, err
 	}
 	return l.nodeValues(id, values, period, frac), nil
-}
-
-// nodeValues is [lowerer.slotsValues] for a node that may fill only one lane of a pair.
-func (l *lowerer) nodeValues(id fhe.NodeID, values []int64, period, frac int) int {
-	if l.lane[id] == secondLane {
-		values = append(make([]int64, period/l.places), values...)
-	}
-	if l.lane[id] != noLane {
-		period *= 2
-	}
-	return l.slotsValues(values, period, frac)
 }
 
 // slotsValues interns a constant, every element once for each place.

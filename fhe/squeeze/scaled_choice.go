@@ -29,16 +29,9 @@ type scaledSeries struct {
 	// pair holds this node and the one that it shares a ciphertext with, in the order of their lanes.
 	// It is nil for a series that is alone.
 	pair []fhe.NodeID
+	// multiplied is set for a pair that is not separated, see [lowerer.multiplyLanes].
+	multiplied bool
 }
-
-// A lane says which half of a pair's doubled period the constants of a node fill.
-type lane uint8
-
-const (
-	noLane lane = iota
-	firstLane
-	secondLane
-)
 
 // scaleSeries chooses how to evaluate a Chebyshev node, together with the node before it if they
 // make a pair. A series for which no ratio is precise enough is left as it is.
@@ -58,48 +51,22 @@ func (l *lowerer) scaleSeries(id fhe.NodeID, before []fhe.NodeID) error {
 	return err
 }
 
-// pairs reports whether a node can share a ciphertext with the series that follows it in the order.
-// Their arguments are sums, and those come before all series of a stage, so neither needs the
-// other.
-func (l *lowerer) pairs(a, b fhe.NodeID) bool {
-	first, second := l.prog.Nodes[a], l.prog.Nodes[b]
-
-	return first.Op == fhe.NodeChebyshev && l.same[a] == a && first.Type == second.Type &&
-		2*l.period(a) <= l.prog.Params.Slots() && l.takes(first.A) && l.takes(second.A) &&
-		l.elementwiseSum(first.A) != nil && l.elementwiseSum(second.A) != nil
-}
-
-// elementwiseSum returns the nodes of a sum of element-wise products with constants, or nil if the
-// node is something else. Such a sum is zero in the slots where its constants are.
-func (l *lowerer) elementwiseSum(id fhe.NodeID) []fhe.NodeID {
-	nodes, n := []fhe.NodeID{l.same[id]}, l.prog.Nodes[id]
-	if n.Op == fhe.NodeMulPlain || !n.Type.Encrypted {
-		return nodes
-	}
-	if n.Op != fhe.NodeAdd && n.Op != fhe.NodeSub && n.Op != fhe.NodeNeg {
-		return nil
-	}
-
-	for _, operand := range n.Operands() {
-		terms := l.elementwiseSum(operand)
-		if terms == nil {
-			return nil
-		}
-		nodes = append(nodes, terms...)
-	}
-
-	return nodes
-}
-
 // scaleTogether chooses the ratios of one series or of a pair, and reports whether there are any.
 func (l *lowerer) scaleTogether(ids ...fhe.NodeID) (bool, error) {
 	var all []*series
 	degree := 0
 	for _, id := range ids {
 		s, err := l.series(id)
-		if err != nil || !s.unit || s.degree() < 3 || !l.takes(l.prog.Nodes[id].A) {
+		if err != nil {
 			return false, err
 		}
+
+		// The ranges of the basis hold only if the interval's scale and shift keep enough bits.
+		accurate := s.unit && s.scale.log2() > -absorbedBits
+		if !accurate || s.degree() < 3 || !l.takes(l.prog.Nodes[id].A) {
+			return false, nil
+		}
+
 		all, degree = append(all, s), max(degree, s.degree())
 	}
 
@@ -110,6 +77,13 @@ func (l *lowerer) scaleTogether(ids ...fhe.NodeID) (bool, error) {
 	}
 	if ratios == nil {
 		return false, nil
+	}
+
+	choice := scaledSeries{shared: shared}
+	if len(ids) == 2 {
+		choice.pair = ids
+		choice.multiplied = l.multiplyLanes(ids[0], ids[1], firstLane) ||
+			l.multiplyLanes(ids[1], ids[0], secondLane)
 	}
 
 	for i, id := range ids {
@@ -123,13 +97,13 @@ func (l *lowerer) scaleTogether(ids ...fhe.NodeID) (bool, error) {
 		l.give(argument, fraction{mantissa: product[0], frac: frac})
 		l.argument[id] = all[i].scale
 
-		choice := scaledSeries{ratio: ratios[i], shared: shared}
-		if len(ids) > 1 {
-			choice.pair = ids
+		if choice.pair != nil {
 			for _, term := range l.elementwiseSum(argument) {
 				l.lane[term] = firstLane + lane(i)
 			}
 		}
+
+		choice.ratio = ratios[i]
 		l.scaled[id] = choice
 	}
 

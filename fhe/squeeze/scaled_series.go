@@ -87,47 +87,21 @@ func (l *lowerer) scaledSeries(id fhe.NodeID) ([]valueID, error) {
 		}
 	}
 
-	e.split = l.scaledSplit(e, coeffs, level+len(ids)-1)
-	y := e.evaluate(e.plus(x.v, shift), coeffs)
-	if len(ids) == 1 {
-		return []valueID{y}, nil
+	separated := len(ids) > 1 && !l.scaled[id].multiplied
+	if separated {
+		level++
 	}
 
-	turned := l.graph.rotated(y, e.period)
-	ones := e.constant(shift[:1].all(1))
+	e.split = l.scaledSplit(e, coeffs, level)
+	y := e.evaluate(e.plus(x.v, shift), coeffs)
 	for i, id := range ids {
-		l.halfOf[id] = pairHalf{y, turned, i, e.period}
-		l.vectors[id] = []valueID{l.scaledNode(id, ones)}
+		l.vectors[id] = []valueID{y}
+		if separated {
+			l.separate(id, pairHalf{y, l.graph.rotated(y, e.period), i, e.period})
+		}
 	}
 
 	return l.vectors[id], nil
-}
-
-// A pairHalf is the result of a paired series. It is in one lane of a value, and in the other lane
-// of the turned value. Each lane has period slots.
-type pairHalf struct {
-	value, turned valueID
-	lane, period  int
-}
-
-// scaledNode returns the product of a node's result and a constant. For a paired series, the
-// constant also selects the lanes, so that separating the pair costs no further level.
-func (l *lowerer) scaledNode(id fhe.NodeID, konst int) valueID {
-	g := l.graph
-	half, paired := l.halfOf[l.same[id]]
-	if !paired || g.err != nil {
-		return g.scaled(l.vectors[id][0], konst)
-	}
-
-	c := g.constants[konst]
-	inLane := func(lane int) int {
-		values := make([]int64, 2*half.period)
-		copy(values[lane*half.period:][:half.period], c.values[lane*half.period%c.period:])
-
-		return g.constant(fhe.ArrangeSlots, len(values), values, c.frac)
-	}
-
-	return g.sum(g.scaled(half.value, inLane(half.lane)), g.scaled(half.turned, inLane(1-half.lane)))
 }
 
 // scaledSplit returns the logarithm of the number of baby steps that is cheapest for a series whose
