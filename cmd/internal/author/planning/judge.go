@@ -69,6 +69,9 @@ func (c *candidate) priceWith(d *description, params string) (*trial, error) {
 	if d.sealed() && model == nil {
 		return nil, errUnusedSecret
 	}
+	if d.sealed() {
+		seal(m, abi.AnswerBitsMax)
+	}
 	if err := m.Check(); err != nil {
 		return nil, err
 	}

@@ -129,7 +129,7 @@ func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial
 	first := trials[0]
 	c := &choices{
 		Choices: choicesVersion, Params: sets[0], ToleranceBits: first.toleranceBits,
-		Compiler: string(first.compiler.For(first.program)),
+		Compiler: string(first.compiler),
 	}
 	for _, t := range trials {
 		c.ToleranceBits = min(c.ToleranceBits, t.toleranceBits)
@@ -210,8 +210,7 @@ func (p planner) assemble(
 	}
 	if d.sealed() {
 		t := trials[0]
-		m.Model.Sealed = &abi.Sealed{AnswerBits: chosen.AnswerBits}
-		m.CheckedBy = abi.CheckRerun
+		seal(m, chosen.AnswerBits)
 		b.Noise, b.outputs = t.seal.noise, t.Outputs
 		b.Notes = append(b.Notes, d.disclosures(t)...)
 	}

@@ -149,7 +149,7 @@ func TestVariantsShareOneParameterSet(t *testing.T) {
 		if b.Public("curve", "no", "yes") == "yes" {
 			x = x.Sigmoid()
 		}
-		b.Answer("y", x.Decrypt(0.01), "")
+		b.Answer("y", x.Decrypt(0.001), "")
 	}).planBrain(t.Context(), Sources{})
 	if err != nil {
 		t.Fatal(err)

@@ -28,6 +28,12 @@ type sealTrial struct {
 	noise map[string]float64
 }
 
+// seal marks a manifest as sealed. It promises no proven precision, since nobody proves a seal.
+func seal(m *abi.Manifest, answerBits int) {
+	m.Model.Sealed = &abi.Sealed{AnswerBits: answerBits}
+	m.CheckedBy = abi.CheckRerun
+}
+
 // judgeSeal judges a trial with the finest rounding that its answer has room for.
 func (t *trial) judgeSeal(compiled *fhe.Compiled) error {
 	noise, err := compiled.Noise()
@@ -53,14 +59,14 @@ func (t *trial) judgeSeal(compiled *fhe.Compiled) error {
 
 // roundTo sets the bits of an answer, and finds the errors that clients will then state.
 func (t *trial) roundTo(answerBits int) error {
-	m, model := *t.manifest, *t.manifest.Model
-	m.Model, model.Sealed = &model, &abi.Sealed{AnswerBits: answerBits}
+	m := t.manifest
+	seal(m, answerBits)
 
-	plan, err := sealing.Brain{Manifest: &m, Program: t.program, Model: t.model}.Describe(t.seal.compiled)
+	plan, err := sealing.Brain{Manifest: m, Program: t.program, Model: t.model}.Describe(t.seal.compiled)
 	if err != nil {
 		return err
 	}
-	totals := stated.Sealed(&m, about.Analysis{Errors: t.seal.noise}, plan.Scheme)
+	totals := stated.Sealed(m, about.Analysis{Errors: t.seal.noise}, plan.Scheme)
 
 	t.seal.answerBits = answerBits
 	t.encryption = nil

@@ -1,0 +1,64 @@
+//go:build slow
+
+package toolchain_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+)
+
+func TestCalcBuildIsReproducible(t *testing.T) {
+	dir := newCalc(t, "")
+	searched := build(t, dir)
+	followed := build(t, dir)
+
+	elsewhere := newCalc(t, "")
+	if err := os.RemoveAll(filepath.Join(elsewhere, "sdk")); err != nil {
+		t.Fatal(err)
+	}
+	embedded := build(t, elsewhere)
+
+	if followed.Module != searched.Module {
+		t.Errorf("the stored choices give %s, and the search %s", followed.Module, searched.Module)
+	}
+	if embedded.Model != searched.Model {
+		t.Errorf("the embedded SDK gives %s, and its copy %s", embedded.Model, searched.Model)
+	}
+}
+
+func TestCalcPlanningStaysInTheSandbox(t *testing.T) {
+	const anchor = "\tweights := "
+	for statement, want := range map[string]string{
+		"_ = []int{}[len(b.Table(\"rows.csv\").Names())]": "main.go:15: rows.csv line 2",
+		"_ = make([]int, 1)[b.Constant(1).Len()]":         "main.go:15: panic: runtime error: index out",
+		"for b != nil {\n\t}":                             "exceeds the limits of the sandbox",
+		"for s := \"x\"; b != nil; s += s {\n\t}":         "exceeds the limits of the sandbox",
+	} {
+		dir := newCalc(t, "")
+		rewrite(t, dir, "main.go", anchor, "\t"+statement+"\n"+anchor)
+		wantText(t, buildError(t, dir), want)
+
+		if _, err := os.Stat(filepath.Join(dir, planning.ChoicesFile)); err == nil {
+			t.Errorf("the failed build with %q has stored choices", statement)
+		}
+	}
+}
+
+func TestCalcBrainHasNoManifest(t *testing.T) {
+	byHand := author(t)
+	manifest := filepath.Join(byHand, toolchain.ManifestFile)
+
+	dir := newCalc(t, "")
+	write(t, filepath.Join(dir, toolchain.ManifestFile), string(must(os.ReadFile(manifest))))
+	write(t, filepath.Join(dir, "model.bin"), string(must(os.ReadFile(filepath.Join(byHand, "model.bin")))))
+	wantText(t, buildError(t, dir), "has no manifest.json")
+
+	if err := os.Remove(manifest); err != nil {
+		t.Fatal(err)
+	}
+	wantText(t, buildError(t, byHand), "manifest.json is missing")
+}
