@@ -154,6 +154,9 @@ func statesDetachedError(t *testing.T, u *user) {
 }
 
 func verifiesWholeError(t *testing.T, u *user) {
+	// A question that waits for its proof gives the client the setup.
+	askShare(t, u.open(t, "sharesampled"), 0.7)
+
 	b := openWith(t, u, "sharesampled", client.OpenOptions{Attest: client.AttestLater})
 	r := askShare(t, b, statedtest.Limit)
 	wantBorderline(t, r)
