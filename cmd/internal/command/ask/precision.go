@@ -66,6 +66,12 @@ func precisionLine(words about.Words, r *client.Result) string {
 func formulaLine(r *client.Result) string {
 	p := r.Precision
 	text := "each score is within " + display.Bound(p.Scores) + " of the exact formula"
+
+	// Scores may be scaled, so their bound would seem to contradict the errors in the answer.
+	if len(p.Numbers) > 0 && p.Formula != client.FormulaSpotChecked {
+		text = "the stated error covers the difference from the exact formula"
+	}
+
 	switch r.Attestation.State {
 	case client.AttestationVerified:
 		text = "whatever the node did, " + text

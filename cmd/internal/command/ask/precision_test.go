@@ -66,8 +66,8 @@ func TestPrecisionLine(t *testing.T) {
 				Scores: 1, Numbers: map[string]float64{"y": 2}, Label: client.LabelSettled, Sampled: true,
 				Formula: client.FormulaSampled,
 			},
-			"  each score is within 1 of the exact formula; the label is the same at the points that " +
-				"were tried\n",
+			"  the stated error covers the difference from the exact formula; the label is the same at " +
+				"the points that were tried\n",
 		},
 		{
 			client.AttestationRerun, &client.Precision{
