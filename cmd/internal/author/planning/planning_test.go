@@ -208,8 +208,8 @@ func TestPlanThatDependsOnSecretsIsRefused(t *testing.T) {
 		vectors, err := p(ctx, request)
 		response, _ := unpack(vectors["response"])
 
-		// Only the real table has a zero, whose constant is the smallest one.
-		if strings.Contains(response["constants"], "\x01\x00\x00\x00\x00\x00\x00\x00") {
+		// Only the real table has a zero, whose constant is tiny.
+		if strings.Contains(response["constants"], "\x00\x00\x00\x00\x00\x00\x00") {
 			response["stored"] += "1:x0:"
 			vectors["response"] = pack(response.text())
 		}

@@ -37,7 +37,7 @@ func TestCalcTemplate(t *testing.T) {
 	built := build(t, dir)
 
 	// The series are fitted in WebAssembly, so this digest is the same on every processor.
-	const model = "sha256:ce8f9dbf2eebcf2487c5509b52f28f177c42ad36e206c5c27dd32586c28e5a38"
+	const model = "sha256:df3ae95a20d9326fd89f0c3e960673c91ab975e54616fb53c6f93d3345a6647b"
 	if built.Name != "risk" || built.Model.String() != model || built.Notes != nil {
 		t.Errorf("built %s with the model %s and the notes %q", built.Name, built.Model, built.Notes)
 	}
@@ -68,7 +68,7 @@ func TestSealedCalcModuleDoesNotDependOnItsTable(t *testing.T) {
 		write(t, filepath.Join(dir, "prototypes.csv"), table)
 		built := build(t, dir)
 		wantText(t, built.Notes, "public are the code", "about 4 answers may give away the 8 secret")
-		if !built.Sealed || built.Warnings != nil || len(built.BlockRows) != 1 {
+		if !built.Sealed || len(built.Warnings) > 0 || len(built.BlockRows) != 1 {
 			t.Errorf("built %+v", built)
 		}
 

@@ -60,6 +60,8 @@ type lowering struct {
 	chains         []chain
 	forms          [][]form
 	products       map[[2]*register]*register
+	// secrets counts the secret constants so far.
+	secrets int
 	// node is the one that is being lowered, and gets the blame for a mistake.
 	node *formula.Node
 }

@@ -13,7 +13,7 @@ const (
 	// FractionBits is the number of fractional bits of every constant.
 	FractionBits = 44
 	// constantError bounds the rounding of a constant, and constantMax its size.
-	constantError = 1.0 / (1 << FractionBits)
+	constantError = 2.0 / (1 << FractionBits)
 	constantMax   = 1 << (62 - FractionBits)
 	// constantsMax bounds the constants of one Program.
 	constantsMax = 1 << 17
@@ -70,11 +70,13 @@ func (l *lowering) quantise(w weight) int64 {
 		value = w.limits.Magnitude()
 	}
 
-	// The compiler drops the rotations for zeros, and clients would see that in the keys.
-	if rounded := int64(math.RoundToEven(math.Ldexp(value, FractionBits))); rounded != 0 {
-		return rounded
-	}
-	return 1
+	// The compiler has shortcuts for zeros, and for matrices whose weights all have one size. Clients
+	// would see them in the keys that they are asked for. So secret constants are in turn odd and twice
+	// an odd number, which moves each by at most two units.
+	l.secrets++
+	unit := float64(1 + l.secrets%2)
+	odd := 2*int64(math.Floor(math.Ldexp(value, FractionBits)/(2*unit))) + 1
+	return odd * int64(unit)
 }
 
 // store computes forms into a new register with these scales, which takes one level. It returns
