@@ -30,7 +30,8 @@ func (b *Brain) Answer(name string, v Value, unit string) {
 }
 
 // Label gives the answer the label of the band in which a number lies. The arguments alternate
-// between labels and the rising limits that separate them, and a limit belongs to the band above it:
+// between labels and the rising limits that separate them, and a limit belongs to the band above
+// it:
 //
 //	b.Label(risk, "low", 10, "intermediate", 20, "high")
 //

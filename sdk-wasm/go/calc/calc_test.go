@@ -168,7 +168,7 @@ func TestWorkIsShared(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	products := slices.DeleteFunc(p.Steps, func(s struct{ Op string }) bool { return s.Op != "mul" })
+	products := slices.DeleteFunc(p.Steps, func(s map[string]any) bool { return s["op"] != "mul" })
 	if len(products) != 1 || len(p.Series) != 1 {
 		t.Errorf("got %d products and %d series, want one of each", len(products), len(p.Series))
 	}
@@ -256,7 +256,8 @@ func TestUnreachableLimitGetsAWarning(t *testing.T) {
 
 // Bernstein's constant says that the best polynomial of degree n misses |x| by 0.28017/n.
 func TestFitReachesBernsteinsBound(t *testing.T) {
-	target := series.Target{Enclose: interval.Interval.Abs, Domain: interval.Interval{Low: -1, High: 1}}
+	domain := interval.Interval{Low: -1, High: 1}
+	target := series.Target{Enclose: interval.Interval.Abs, Domain: domain}
 	for _, degree := range []int{14, 30, 62} {
 		best := 0.28017 / float64(degree)
 		bound := series.Fit(target.At, degree).Bound(target).Error

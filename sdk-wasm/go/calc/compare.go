@@ -9,9 +9,9 @@ import (
 
 // IsAtLeast returns 1 where v >= other, and 0 elsewhere.
 //
-// It jumps, as do the other comparisons, Round, Floor and Ceil, so none of them can run on the node.
-// After Decrypt, the result is exact unless the error of v reaches a jump. The answer then states
-// an error that covers both sides of it.
+// It jumps, as do the other comparisons, Round, Floor and Ceil, so none of them can run on the
+// node. After Decrypt, the result is exact unless the error of v reaches a jump. The answer then
+// states an error that covers both sides of it.
 func (v Value) IsAtLeast(other any) Value {
 	result := v.binary(formula.AtLeast, other)
 	if result.node.Place == formula.Encrypted {
@@ -32,8 +32,8 @@ func (v Value) IsBelow(other any) Value { return not(v.IsAtLeast(other)) }
 
 func not(condition Value) Value { return condition.operand(1).Sub(condition) }
 
-// SmoothAbove is a smooth comparison, which can run on the node. It is 0.5 where v equals other, and
-// is within 0.001 of 1 or 0 where v is above or below it by width or more. This curve is the
+// SmoothAbove is a smooth comparison, which can run on the node. It is 0.5 where v equals other,
+// and is within 0.001 of 1 or 0 where v is above or below it by width or more. This curve is the
 // definition, so [Exact] computes it too. On the node, the width should be at least a tenth of the
 // range of the difference.
 func (v Value) SmoothAbove(other any, width float64) Value {

@@ -33,10 +33,10 @@
 // # Values
 //
 // A [Value] is a vector of one or more numbers. It stands for all requests at once, so Go's `if`
-// cannot look at it; use [If], [Category.Pick], [Value.Clamp] or [Value.IsAbove] instead. Operations
-// apply to each element. An operand of the type any is a Value, an int, a float64, a []int or a
-// []float64, and one of length 1 is repeated as needed. For a number on the left, as in 1 - x, write
-// b.Constant(1).Sub(x).
+// cannot look at it; use [If], [Category.Pick], [Value.Clamp] or [Value.IsAbove] instead.
+// Operations apply to each element. An operand of the type any is a Value, an int, a float64, a
+// []int or a []float64, and one of length 1 is repeated as needed. For a number on the left, as in
+// 1 - x, write b.Constant(1).Sub(x).
 //
 // # Where the code runs
 //
@@ -45,9 +45,9 @@
 // these boundaries.
 //
 // So give the node what a third party should see proven, and everything that touches a secret
-// table. That is usually the model: the weighted sum, and the curve that turns it into a risk. Leave
-// the preparation of each input to the client, such as logarithms, limits and comparisons, and also
-// the last steps, such as a square root, rounding or the choice of a label.
+// table. That is usually the model: the weighted sum, and the curve that turns it into a risk.
+// Leave the preparation of each input to the client, such as logarithms, limits and comparisons,
+// and also the last steps, such as a square root, rounding or the choice of a label.
 //
 // An encrypted value can be combined with other encrypted values, constants and tables. A decrypted
 // one can be combined with constants and with the request's values.
@@ -56,13 +56,13 @@
 //
 // Sums, indexing and products with constants are cheap and almost exact. A product of two encrypted
 // values costs a little more. Every other operation is a fitted series, which is accurate to about
-// 0.1 % of its range if it is smooth, and to 1 % if it has a corner, like Max. Successive operations
-// on one value and single constants share one series. A proof has room for about one series, or for
-// two side by side and a product; the build says which accuracy it can reach.
+// 0.1 % of its range if it is smooth, and to 1 % if it has a corner, like Max. Successive
+// operations on one value and single constants share one series. A proof has room for about one
+// series, or for two side by side and a product; the build says which accuracy it can reach.
 //
 // # Mistakes
 //
-// Operations return no errors. The first mistake ends the function, and the build or [Exact] reports
-// it with its line. That includes an operation that is undefined for some valid request, such as a
-// division by a value whose range includes 0, and a field or a result that is never used.
+// Operations return no errors. The first mistake ends the function, and the build or [Exact]
+// reports it with its line. That includes an operation that is undefined for some valid request,
+// such as a division by a value whose range includes 0, and a field or a result that is never used.
 package calc

@@ -61,8 +61,8 @@ func (b *Brain) Public(name string, values ...string) string {
 	return b.source.Public(field)
 }
 
-// Default makes a field optional that is already declared. If a request omits it, the field has this
-// value: a number, a []float64, a bool or a string, according to its type.
+// Default makes a field optional that is already declared. If a request omits it, the field has
+// this value: a number, a []float64, a bool or a string, according to its type.
 func (b *Brain) Default(name string, value any) {
 	field := b.field(name)
 	if field.Public {

@@ -139,17 +139,17 @@ type planned struct {
 	response guest.Entries
 	model    []float64
 
-	Frac    int
-	Inputs  []vector
-	Outputs []vector
-	Series  []struct{ Site string }
-	Steps   []struct{ Op string }
+	Frac    int              `json:"frac"`
+	Inputs  []vector         `json:"inputs"`
+	Outputs []vector         `json:"outputs"`
+	Series  []any            `json:"series"`
+	Steps   []map[string]any `json:"steps"`
 }
 
 type vector struct {
-	Name   string
-	Bound  float64
-	Errors []float64
+	Name   string    `json:"name"`
+	Bound  float64   `json:"bound"`
+	Errors []float64 `json:"errors"`
 }
 
 // plan plans a function. The entries override the default choices, and supply tables.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -23,8 +24,8 @@ type scene struct {
 
 // line returns the place of its caller, as a mistake names it.
 func line() string {
-	_, _, number, _ := runtime.Caller(1)
-	return fmt.Sprintf("mistakes_test.go:%d: ", number)
+	_, file, number, _ := runtime.Caller(1)
+	return fmt.Sprintf("%s:%d: ", filepath.Base(file), number)
 }
 
 func TestMistakesNameTheAuthorsLine(t *testing.T) {
@@ -89,7 +90,7 @@ func TestMistakesNameTheAuthorsLine(t *testing.T) {
 		{line(), func(s scene) { s.SecretTable("t.csv", 0, 2); s.Public("p", "a") }, "public field"},
 	} {
 		_, err := calc.Exact(func(b *calc.Brain) { play(b, c.make) }, nil)
-		if err == nil || !strings.HasPrefix(err.Error(), c.line) || !strings.Contains(err.Error(), c.want) {
+		if text := fmt.Sprint(err); !strings.HasPrefix(text, c.line) || !strings.Contains(text, c.want) {
 			t.Errorf("got %v, want %s…%s", err, c.line, c.want)
 		}
 	}
@@ -99,7 +100,8 @@ func TestMistakesNameTheAuthorsLine(t *testing.T) {
 func play(b *calc.Brain, mistake func(scene)) {
 	b.Describe(calc.About{Name: "test", Version: "1", IntendedUse: "A test."})
 
-	s := scene{Brain: b, plain: b.Number("plain", -1, 1, ""), colour: b.Category("colour", "red", "blue")}
+	s := scene{Brain: b, plain: b.Number("plain", -1, 1, "")}
+	s.colour = b.Category("colour", "red", "blue")
 	s.x = calc.Encrypt(s.plain)
 	s.pair = calc.Join(s.x, s.x)
 	s.triple = calc.Join(s.pair, s.x)

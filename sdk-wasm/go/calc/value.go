@@ -145,7 +145,8 @@ func literal(f *formula.Formula, numbers []float64) Value {
 		}
 	}
 
-	return Value{node: f.Append(&formula.Node{Op: formula.Literal, Values: numbers, Length: len(numbers)})}
+	n := &formula.Node{Op: formula.Literal, Values: numbers, Length: len(numbers)}
+	return Value{node: f.Append(n)}
 }
 
 func checkLength(length int) {

@@ -23,7 +23,8 @@ type Accuracy struct {
 
 // String returns a line for the author.
 func (a Accuracy) String() string {
-	text := fmt.Sprintf("± %s at %s, of %g allowed; %s", roundedUp(a.Error), a.Line, a.MaxError, a.Params)
+	text := fmt.Sprintf("± %s at %s, of %g allowed; %s", roundedUp(a.Error), a.Line, a.MaxError,
+		a.Params)
 	if a.Args != "" {
 		text = a.Args + ": " + text
 	}

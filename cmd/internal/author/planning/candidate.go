@@ -214,7 +214,8 @@ func (r replay) Infer(g *brain.Graph) error {
 	c := r.candidate
 	registers := make([]brain.Vector, len(c.Steps))
 	for i, s := range c.Steps {
-		a, b := registers[s.A], brain.Vector{}
+		a := registers[s.A]
+		var b brain.Vector
 		if s.Count > 0 {
 			b = g.Model(c.Tensor, s.Offset, s.Count)
 		} else {

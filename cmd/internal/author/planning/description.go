@@ -126,7 +126,8 @@ func (d *description) manifest() *abi.Manifest {
 	return m
 }
 
-// errRangeInAbout keeps a range from being declared in two places, of which clients would check both.
+// errRangeInAbout keeps a range from being declared in two places, of which clients would check
+// both.
 var errRangeInAbout = errors.New("the code declares the ranges of a Brain of package calc")
 
 // texts adds the ranges and units from the code to the author's own texts, which may be nil. They

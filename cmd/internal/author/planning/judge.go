@@ -93,8 +93,8 @@ func (c *candidate) priceWith(d *description, params string) (*trial, error) {
 
 // judge finds the error that encryption adds. For a public Brain it is what a proof guarantees.
 //
-// The trial promises no tolerance, so the compiler sets no limit on the factors of products, and the
-// bound holds for every request within the ranges.
+// The trial promises no tolerance, so the compiler sets no limit on the factors of products, and
+// the bound holds for every request within the ranges.
 func (t *trial) judge(sealed bool) error {
 	options := t.compiler.OptionsFor(t.manifest, nil)
 	compiled, err := squeeze.CompileWith(t.program, t.model, encode.New(), options)

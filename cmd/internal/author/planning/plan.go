@@ -69,7 +69,9 @@ func Plan(ctx context.Context, sandbox *runtime.Runtime, sources Sources) (*Brai
 }
 
 // Texts adds the ranges and units of the code to the texts of an about.json, which may be nil.
-func (b *Brain) Texts(own *about.Section) (*about.Section, error) { return b.description.texts(own) }
+func (b *Brain) Texts(own *about.Section) (*about.Section, error) {
+	return b.description.texts(own)
+}
 
 func (p planner) planBrain(ctx context.Context, sources Sources) (*Brain, error) {
 	d, err := p.describe(ctx, sources.ReadTable)
@@ -171,7 +173,9 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 			return nil, err
 		}
 
-		promised := chosen.ToleranceBits >= min(1, t.toleranceBits) && chosen.ToleranceBits <= t.toleranceBits
+		// A public Brain must promise some precision, and a sealed one promises none.
+		bits := chosen.ToleranceBits
+		promised := bits >= min(1, t.toleranceBits) && bits <= t.toleranceBits
 		if !t.passes() || !promised {
 			return nil, errInaccurate
 		}

@@ -130,7 +130,8 @@ func (p planner) ask(ctx context.Context, request entries) (entries, error) {
 
 // unpack reads a response from numbers, of which the first is its length.
 func unpack(numbers []float64) (entries, error) {
-	if len(numbers) == 0 || !(numbers[0] >= 0 && numbers[0] <= float64((len(numbers)-1)*bytesPerNumber)) {
+	room := float64((len(numbers) - 1) * bytesPerNumber)
+	if len(numbers) == 0 || !(numbers[0] >= 0 && numbers[0] <= room) {
 		return nil, errResponse
 	}
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -89,7 +90,8 @@ func TestTooDeepAFormulaIsRefused(t *testing.T) {
 		b.Answer("y", x.Decrypt(0.1), "")
 	}).planBrain(t.Context(), Sources{})
 
-	if _, ok := errors.AsType[*MistakeError](err); !ok || !strings.Contains(err.Error(), "cannot be bounded") {
+	mistake, ok := errors.AsType[*MistakeError](err)
+	if !ok || !strings.Contains(mistake.Text, "cannot be bounded") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -116,8 +118,12 @@ func TestChoicesAreFollowedUntilTheSourcesChange(t *testing.T) {
 		t.Errorf("the same sources give %+v, %v", again, err)
 	}
 
-	// An earlier release might have chosen so, and its module must not change.
-	costly := edited(func(c *choices) { c.Params, c.ToleranceBits, c.Layouts[0].Degrees[0] = "ckks-14", 5, 7 })
+	// The sample has costlier choices than the search makes, as an earlier release's might.
+	sample, err := os.ReadFile("testdata/choices-v1.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	costly := Sources{Choices: sample}
 	if b, err := p.planBrain(t.Context(), costly); err != nil || b.Accuracy[0].Degrees[0] != 7 {
 		t.Errorf("other choices give %+v, %v", b, err)
 	}
@@ -237,7 +243,8 @@ func TestTablesStayInTheDirectory(t *testing.T) {
 		"/t.csv":   "inside the Brain's directory",
 		"u.csv":    "does not exist",
 	} {
-		_, err := nativePlanner(func(b *calc.Brain) { b.Table(file) }).planBrain(t.Context(), withTable(""))
+		p := nativePlanner(func(b *calc.Brain) { b.Table(file) })
+		_, err := p.planBrain(t.Context(), withTable(""))
 		if text := fmt.Sprint(err); !strings.HasPrefix(text, "planning_test.go:") ||
 			!strings.Contains(text, want) {
 			t.Errorf("%s: got %v", file, err)
@@ -281,7 +288,8 @@ func FuzzResponse(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	planned, err := p.ask(f.Context(), entries{"variant": "0", "gain": "4", "boost": "0", "reveal": "0"})
+	request := entries{"variant": "0", "gain": "4", "boost": "0", "reveal": "0"}
+	planned, err := p.ask(f.Context(), request)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -306,7 +314,7 @@ func FuzzResponse(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if slices.ContainsFunc(c.raisedDegrees(d.sealed()), func(n int) bool { return n > abi.PolyDegreeMax }) {
+		if raised := c.raisedDegrees(d.sealed()); raised != nil && slices.Max(raised) > abi.PolyDegreeMax {
 			t.Errorf("%v is raised too far", c.layout)
 		}
 		if trial, err := c.priceWith(d, "ckks-13"); err == nil && trial.program == nil {

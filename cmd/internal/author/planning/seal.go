@@ -16,7 +16,8 @@ import (
 )
 
 // noiseMargin is the factor by which the stated noise exceeds that of one row with stand-ins. It
-// usually covers the real tables and a block too, so that the stated noise tells nothing about them.
+// usually covers the real tables and a block too, so that the stated noise tells nothing about
+// them.
 const noiseMargin = 4
 
 // A sealTrial is the Plan of a sealed trial. No proof covers it, so its error is the noise of an
@@ -62,7 +63,8 @@ func (t *trial) roundTo(answerBits int) error {
 	m := t.manifest
 	seal(m, answerBits)
 
-	plan, err := sealing.Brain{Manifest: m, Program: t.program, Model: t.model}.Describe(t.seal.compiled)
+	sealed := sealing.Brain{Manifest: m, Program: t.program, Model: t.model}
+	plan, err := sealed.Describe(t.seal.compiled)
 	if err != nil {
 		return err
 	}
@@ -107,8 +109,9 @@ func (b *Brain) CheckSeal(module []byte) error {
 
 	for _, o := range b.outputs {
 		if total := totals[o.Name] * o.Unit; !(total <= o.Accuracy) {
-			return &MistakeError{fmt.Sprintf("%s: with the real tables and blocks, the accuracy here is %s, not %g; "+
-				"build with --no-blocks, or widen the tables' range", o.Site, roundedUp(total), o.Accuracy)}
+			return &MistakeError{fmt.Sprintf("%s: with the real tables and blocks, the accuracy here is "+
+				"%s, not %g; build with --no-blocks, or widen the tables' range", o.Site, roundedUp(total),
+				o.Accuracy)}
 		}
 	}
 	return nil

@@ -223,9 +223,10 @@ func (s *search) unbounded(ctx context.Context) error {
 		return err
 	}
 
-	text := c.Outputs[len(c.Outputs)-1].Site + ": the error of this value" + c.where() + " cannot be " +
-		"bounded, because too many products and series follow each other on the node; move some before " +
-		"Encrypt or after Decrypt"
+	index, _ := c.fitExcess(s.description.sealed())
+	text := c.Outputs[index].Site + ": the error of this value" + c.where() + " cannot be bounded, " +
+		"because too many products and series follow each other on the node; move some before Encrypt " +
+		"or after Decrypt"
 	if s.refusal != nil && !errors.Is(s.refusal, fhe.ErrDepth) && len(c.Series) == 0 {
 		text += fmt.Sprintf(" (%v)", s.refusal)
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// mergeVectors lists a vector once if all variants have the same, since a manifest has room for few.
+// mergeVectors lists a vector once if all variants have the same, since a manifest has room for
+// few.
 func mergeVectors(m *abi.Manifest, variants int) error {
 	m.Inputs = merge(m.Inputs, variants, func(input abi.Input) abi.Input {
 		input.When = nil

@@ -76,7 +76,8 @@ type BuildOptions struct {
 	chosen []*sealing.Plan
 	// search is nil unless the build chooses the parameter set.
 	search *paramsSearch
-	// planned is nil unless the Brain is written with package calc. sandbox is the one that planned it.
+	// planned is nil unless the Brain is written with package calc. sandbox is the one that planned
+	// it.
 	planned *planning.Brain
 	sandbox *runtime.Runtime
 	// probe makes [Compile] return a probe instead of the Brain's module.

@@ -44,8 +44,8 @@ func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
 		return nil, err
 	}
 	if !planning.Plans(module) {
-		return nil, fmt.Errorf("%w: %s is missing; only a Brain that calls calc.Serve needs none", ErrSource,
-			filepath.Join(o.Dir, ManifestFile))
+		return nil, fmt.Errorf("%w: %s is missing; only a Brain that calls calc.Serve needs none",
+			ErrSource, filepath.Join(o.Dir, ManifestFile))
 	}
 
 	// The Brain differs from its planner only in data, so one sandbox compiles the code once for both.
@@ -102,7 +102,8 @@ func plan(ctx context.Context, o BuildOptions, module []byte) (*planning.Brain, 
 func plannedSources(o BuildOptions) (*brainsrc.Brain, *about.Section, error) {
 	planned := o.planned
 	read := &brainsrc.Brain{
-		Manifest: planned.Manifest, Model: planned.Model, Notes: planned.Notes, Warnings: planned.Warnings,
+		Manifest: planned.Manifest, Model: planned.Model,
+		Notes: planned.Notes, Warnings: planned.Warnings,
 	}
 	if err := randomise(read); err != nil {
 		return nil, nil, err

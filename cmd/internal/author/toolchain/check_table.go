@@ -199,7 +199,8 @@ func defaultTolerance(list []rows.Row, column int) func(expected, statedError fl
 	}
 	slices.Sort(sizes)
 	return func(v, statedError float64) float64 {
-		return math.Pow10(-decimals)/2 + floatTolerance*max(math.Abs(v), sizes[len(sizes)/2]) + statedError
+		rounding := math.Pow10(-decimals)/2 + floatTolerance*max(math.Abs(v), sizes[len(sizes)/2])
+		return rounding + statedError
 	}
 }
 

@@ -61,7 +61,9 @@ func (m *MistakeError) Error() string { return m.Site.String() + ": " + m.Text }
 func Fail(text string) { FailAt(Caller(), text) }
 
 // FailAt is like [Fail], for a mistake that is found after its line has run.
-func FailAt(site Site, text string) { panic(&MistakeError{site, text}) }
+func FailAt(site Site, text string) {
+	panic(&MistakeError{site, text}) //nolint:forbidigo // Catch makes it an error.
+}
 
 // Catch runs a function, and returns the mistake that ended it. Other panics pass through.
 func Catch(run func()) (err error) {
@@ -70,7 +72,7 @@ func Catch(run func()) (err error) {
 		if mistake, ok := cause.(*MistakeError); ok {
 			err = mistake
 		} else if cause != nil {
-			panic(cause)
+			panic(cause) //nolint:forbidigo // It is the author's own.
 		}
 	}()
 

@@ -61,8 +61,8 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 }
 
 // readOutputs returns the decrypted values by the ID of their nodes, and in an error run also the
-// ranges around them. All are clamped to the exact value's range, which can only reduce their error.
-// A square root therefore never sees a zero that has decrypted as slightly negative.
+// ranges around them. All are clamped to the exact value's range, which can only reduce their
+// error. A square root therefore never sees a zero that has decrypted as slightly negative.
 func readOutputs(res *brain.Result, plan *lower.Plan) (points, ranges map[int][]interval.Interval) {
 	points = make(map[int][]interval.Interval)
 	ranges = make(map[int][]interval.Interval)

@@ -6,8 +6,8 @@ import (
 )
 
 // Entries are named byte strings. They are the form of a planning request, of its response, and of
-// the data that the build stores in a module. Each name and each content is written as its length in
-// decimal, a colon and its bytes.
+// the data that the build stores in a module. Each name and each content is written as its length
+// in decimal, a colon and its bytes.
 type Entries map[string]string
 
 // The names of the entries in a module.

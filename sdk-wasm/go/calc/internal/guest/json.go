@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -10,9 +11,9 @@ import (
 // object takes names and the JSON of their values in turn. It omits a member whose JSON is empty.
 func object(members ...string) string {
 	var parts []string
-	for i := 0; i < len(members); i += 2 {
-		if members[i+1] != "" {
-			parts = append(parts, quote(members[i])+":"+members[i+1])
+	for member := range slices.Chunk(members, 2) {
+		if name, value := member[0], member[1]; value != "" {
+			parts = append(parts, quote(name)+":"+value)
 		}
 	}
 	return "{" + strings.Join(parts, ",") + "}"

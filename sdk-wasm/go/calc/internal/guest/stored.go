@@ -21,7 +21,8 @@ var slot = struct { //nolint:gochecknoglobals // It needs a fixed address.
 	&buffer,
 }
 
-// Stored returns the entries that the build has stored in this module, which are none while it plans.
+// Stored returns the entries that the build has stored in this module, which are none while it
+// plans.
 func Stored() Entries {
 	return ParseEntries(unsafe.String(&slot.buffer[0], storedBytesMax)) //nolint:gosec // Read only.
 }

@@ -11,7 +11,7 @@
 //
 // # Secret tables
 //
-// A [weight] has a value and limits. For a public number they are the same, and for a secret one the
-// limits follow from what the author has declared. Every decision, range and error here reads the
-// limits alone. Values only ever reach [Result.Constants], which become the sealed model.
+// A [weight] has a value and limits. For a public number they are the same, and for a secret one
+// the limits follow from what the author has declared. Every decision, range and error here reads
+// the limits alone. Values only ever reach [Result.Constants], which become the sealed model.
 package lower

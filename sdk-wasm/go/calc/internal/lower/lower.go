@@ -176,14 +176,14 @@ func (l *lowering) arithmetic(n *formula.Node) []form {
 	}
 
 	right := l.repeated(n.Operands[1], n.Length)
-	switch {
-	case n.Op == formula.Add:
+	switch n.Op {
+	case formula.Add:
 		return zip(left, right, form.add)
-	case n.Op == formula.Sub:
+	case formula.Sub:
 		return zip(left, right, form.sub)
-	case n.Op == formula.Div:
+	case formula.Div:
 		return zip(left, right, func(a, b form) form { return a.times(b.constant.reciprocal()) })
-	case n.Op == formula.Mul:
+	case formula.Mul:
 		return l.multiply(left, right)
 	default:
 		return l.extreme(left, right, n.Op)

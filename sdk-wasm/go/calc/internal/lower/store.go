@@ -71,8 +71,8 @@ func (l *lowering) quantise(w weight) int64 {
 	}
 
 	// The compiler has shortcuts for zeros, and for matrices whose weights all have one size. Clients
-	// would see them in the keys that they are asked for. So secret constants are in turn odd and twice
-	// an odd number, which moves each by at most two units.
+	// would see them in the keys that they are asked for. So secret constants are in turn odd and
+	// twice an odd number, which moves each by at most two units.
 	l.secrets++
 	unit := float64(1 + l.secrets%2)
 	odd := 2*int64(math.Floor(math.Ldexp(value, FractionBits)/(2*unit))) + 1

@@ -79,7 +79,8 @@ func (t *Table) addRow(cells []string) error {
 
 	// A table without names would lose its first column. Whole numbers are fine as names.
 	name := cells[0]
-	if _, err := strconv.ParseFloat(name, 64); name == "" || err == nil && strings.Contains(name, ".") {
+	_, notNumber := strconv.ParseFloat(name, 64)
+	if name == "" || notNumber == nil && strings.Contains(name, ".") {
 		return errors.New("does not begin with a name; add a first column with the name of each row")
 	}
 
