@@ -262,3 +262,45 @@ func TestCommandsTakeNamesAndDirectories(t *testing.T) {
 	w.must(os.Rename("stone", "sentiment"))
 	w.run(exitUsage, "brain register sentiment", "ambiguous", "./sentiment")
 }
+
+func TestDevSealsALiveCalcBrain(t *testing.T) {
+	slowtest.Only(t)
+	const ask = "ask risk sex=male age=53 cholesterol=161 hdl=55 pressure=125 treated=yes smoker=no " +
+		"diabetes=yes"
+
+	w := newWorkshop(t)
+	w.run(exitOK, "brain new risk --calc")
+	w.startDev("risk")
+	w.report(true, "at main.go:35, of 0.1 allowed", "4 of 4 pass")
+	w.run(exitOK, ask+" --attest=rerun", "intermediate  risk 15.6", "±")
+
+	w.edit("risk/main.go", `"hdl", 10,`, `"hdl", 0,`)
+	w.report(false, "main.go:25: the argument of Log", "keeps running")
+
+	const public = `package main
+
+import "github.com/cerberus-host/cerberus/sdk-wasm/go/calc"
+
+func price(b *calc.Brain) {
+	b.Describe(calc.About{Name: "risk", Version: "2", IntendedUse: "A test."})
+	x := calc.Encrypt(b.Number("x", 0, 10, ""))
+	b.Answer("y", x.Mul(b.Table("rates.csv").Row("a")).Decrypt(0.01), "")
+}
+
+func init() { calc.Serve(price) }
+
+func main() {}
+`
+	w.must(os.WriteFile("risk/rates.csv", []byte("name,rate\na,0.5\n"), 0o600))
+	w.must(os.WriteFile("risk/rows.csv", []byte("x,y\n4,2\n"), 0o600))
+	w.must(os.WriteFile("risk/main.go", []byte(public), 0o600))
+	w.report(true, "1 of 1 pass")
+
+	w.edit("risk/main.go", `b.Table("rates.csv")`, `b.SecretTable("rates.csv", 0, 1)`)
+	w.report(true, "public are the code")
+	w.run(exitOK, "ask risk x=4", "member")
+
+	w.edit("risk/main.go", `b.SecretTable("rates.csv", 0, 1)`, `b.Table("rates.csv")`)
+	w.report(true)
+	w.run(exitOK, "ask risk x=4 --attest=rerun", "y 2")
+}

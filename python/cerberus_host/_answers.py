@@ -49,6 +49,10 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     if any(p.get("model") == "bounded" or p.get("formula") for p in precisions):
         stated = [a and max(a.stated_errors.values(), default=None) for a in results]
         columns[unused("stated error", set(columns))] = stated
+    if len(numbers) > 1 and any(p.get("formula") for p in precisions):
+        for name in numbers:  # They can differ in their units.
+            errors = [a and a.stated_errors.get(name) for a in results]
+            columns[unused(f"stated error of {name}", set(columns))] = errors
     first = next((a for a in results if a), None)
     model = {"version": first.version, "module": first.module} if first else {}
     sealed = first and first.proof.state in ("member", "members")

@@ -85,7 +85,8 @@ func (b *Brain) Describe(about About) {
 func checkPlainName(what, name string) {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 _-."
 
-	if name == "" || len(name) > plainNameBytesMax || strings.Trim(name, allowed) != "" {
+	checkName(what, name)
+	if len(name) > plainNameBytesMax || strings.Trim(name, allowed) != "" {
 		formula.Fail(what + " is " + strconv.Quote(name) + "; use 1 to " +
 			strconv.Itoa(plainNameBytesMax) + " letters from a to z, digits, spaces, _, - and .")
 	}

@@ -195,27 +195,46 @@ func TestPlanDoesNotDependOnSecrets(t *testing.T) {
 }
 
 func TestUnstableFunctionIsRefused(t *testing.T) {
-	runs := 0
-	unstable := func(b *Brain) {
-		describe(b)
-		runs++
-		b.Answer("y", Encrypt(b.Number("x", 0, 1, "")).Mul(runs).Decrypt(1), "")
-	}
+	for name, differ := range map[string]func(b *Brain, x Value, run int){
+		"weight":  func(b *Brain, x Value, run int) { b.Label(x.Mul(run), "a", 1, "b") },
+		"limit":   func(b *Brain, x Value, run int) { b.Label(x, "a", run, "b") },
+		"default": func(b *Brain, x Value, run int) { b.Default("x", run); b.Label(x, "a", 1, "b") },
+	} {
+		runs := 0
+		unstable := func(b *Brain) {
+			describe(b)
+			x := Encrypt(b.Number("x", 0, 1000, "")).Decrypt(1)
+			if b.Public("stable", "yes", "no") == "yes" {
+				differ(b, x, 1)
+			} else {
+				runs++
+				differ(b, x, runs)
+			}
+		}
 
-	p, err := plan(unstable, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := p.ask(t, Request{"x": 1.0}, 0); err == nil {
-		t.Error("a client ran the function with the plan of another run")
-	}
-	if response := p.module.Respond(nil); !strings.Contains(response, "instead of a map") {
-		t.Errorf("the build accepts it: %s", response)
+		p, err := plan(unstable, guest.Entries{"variant": "1", "public": "stable"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _, err = p.ask(t, Request{"x": 1.0, "stable": "no"}, 0)
+		if err == nil || !strings.Contains(err.Error(), "in every run") {
+			t.Errorf("%s: a client that has the plan of another run gets %v", name, err)
+		}
+		if response := p.module.Respond(nil); !strings.Contains(response, "instead of a map") {
+			t.Errorf("%s: the build accepts it: %s", name, response)
+		}
 	}
 }
 
+// spike has a peak that no samples find.
+func spike(x float64) float64 {
+	if x == 0.123 {
+		return 6
+	}
+	return x
+}
+
 func TestMapIsSampledUnlessTheClientChecksIt(t *testing.T) {
-	spike := func(x float64) float64 { return x + map[float64]float64{0.123: 5}[x] }
 	for place, want := range []string{`"sampled":false`, `"sampled":true`, `"sampled":true`} {
 		at := func(here int, v Value) Value {
 			if here == place {
@@ -281,6 +300,75 @@ func TestBoundFindsANarrowPeak(t *testing.T) {
 	answer, errs, _ := p.ask(t, Request{"x": 0.123}, 0)
 	if got, stated := answer.Numbers["peak"], errs.Numbers["peak"]; math.Abs(got-1) > stated {
 		t.Errorf("got %v ± %v, want 1", got, stated)
+	}
+}
+
+func TestSteepEndOfARangeIsEnclosed(t *testing.T) {
+	for high := 1.1; high < 4; high++ {
+		p, err := plan(func(b *Brain) {
+			describe(b)
+			x := Encrypt(b.Number("x", 0.1, high, ""))
+			b.Answer("y", x.Sub(0.1).Pow(0.1).Decrypt(1), "")
+		}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		answer, errs, _ := p.ask(t, Request{"x": 0.1}, 0)
+		if got, stated := answer.Numbers["y"], errs.Numbers["y"]; got > stated {
+			t.Errorf("up to %v: got %v ± %v, want 0", high, got, stated)
+		}
+	}
+}
+
+func TestRangeOfAMapHasAPeakNearItsEnd(t *testing.T) {
+	p, err := plan(func(b *Brain) {
+		describe(b)
+		sine := b.Number("x", 0, 1.5708, "").Map(math.Sin)
+		root := b.Number("y", 0, 1, "").Map(func(y float64) float64 { return y * y }).Sqrt()
+		b.Answer("sum", Encrypt(sine, root).Sum().Decrypt(1), "")
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if _, _, err := p.ask(t, Request{"x": math.Pi / 2, "y": 0.0}, 0); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestInputWithoutAnEffectIsNotSent(t *testing.T) {
+	p, err := plan(func(b *Brain) {
+		describe(b)
+		x := Encrypt(b.Number("x", 0, 1, "").Map(spike))
+		y := Encrypt(b.Number("y", 0, 1, ""))
+		sum := x.Exp().Mul(0).Add(x.Max(5)).Add(y.Square())
+		b.Answer("sum", sum.Decrypt(1), "")
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	answer, _, _ := p.ask(t, Request{"x": 1.0, "y": 0.5}, 0)
+	if len(p.Inputs) != 1 || math.Abs(answer.Numbers["sum"]-5.25) > 1e-9 {
+		t.Errorf("got %v from the inputs %v", answer.Numbers, p.Inputs)
+	}
+	if _, _, err := p.ask(t, Request{"x": 0.123, "y": 0.5}, 0); err == nil {
+		t.Error("the input left the range in which it has no effect, and was not refused")
+	}
+}
+
+func TestUncheckedRangeOfAMapCountsAsSampled(t *testing.T) {
+	module := guest.Module{Trace: tracer(func(b *Brain) {
+		describe(b)
+		x := b.Number("x", 0, 1, "")
+		secret := Encrypt(x).Mul(b.SecretTable("t", 0, 1).Row("r")).Decrypt(1)
+		b.Answer("y", secret.Mul(x.Map(math.Sin)).Require(0, 2), "")
+	})}
+
+	response := module.Respond(guest.Entries{"table:t": "name,x\nr,1"})
+	if !strings.Contains(response, `"sampled":true`) {
+		t.Errorf("got %s", response)
 	}
 }
 

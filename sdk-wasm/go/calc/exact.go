@@ -3,7 +3,6 @@
 package calc
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -30,8 +29,8 @@ type Answer struct {
 //
 //	answer, err := calc.Exact(risk, calc.Request{"age": 61, "smoker": true})
 //
-// It refuses the same requests as a client, and reports the function's mistakes. Only the build can
-// tell whether the accuracy is reached.
+// It refuses invalid requests as a client does, and reports the function's mistakes. Only the build
+// can tell whether the accuracy is reached.
 func Exact(define func(*Brain), request Request) (Answer, error) {
 	record := tracer(define)
 	trace := func(public func(*formula.Field) string) *formula.Formula {
@@ -98,7 +97,7 @@ func (r Request) answer(f *formula.Formula) (Answer, error) {
 		return Answer{}, err
 	}
 	if !results.Finite(f.Nodes) {
-		return Answer{}, errors.New("a function in Map is not finite for this request")
+		return Answer{}, formula.ErrNotFinite
 	}
 
 	answer := Answer{Numbers: make(map[string]float64)}

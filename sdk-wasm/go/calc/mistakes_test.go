@@ -84,6 +84,8 @@ func TestMistakesNameTheAuthorsLine(t *testing.T) {
 		{line(), func(s scene) { s.Table("none.csv") }, "none.csv"},
 		{line(), func(s scene) { s.Table("t.csv").Row("green") }, `no row "green"`},
 		{line(), func(s scene) { s.Table("t.csv").Lookup(s.Category("c", "red")) }, `row "blue"`},
+		{line(), func(s scene) { s.SecretTable("t.csv", 0, 2) }, "does not depend on t.csv"},
+		{line(), func(s scene) { s.Public("p", " a") }, "without spaces around it"},
 		{line(), func(s scene) { s.SecretTable("t.csv", 0, 1) }, "outside 0 to 1"},
 		{line(), func(s scene) { s.plain.Add(s.SecretTable("t.csv", 0, 2).Row("red")) }, "secret table"},
 		{line(), func(s scene) { s.x.Add(s.SecretTable("t.csv", 0, 2).Row("red")).Require(0, 1) }, "0 to 2"},

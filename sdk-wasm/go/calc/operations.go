@@ -27,7 +27,8 @@ func (v Value) Mul(other any) Value {
 func (v Value) Square() Value { return v.unary(formula.Square) }
 
 // Div returns v / other. The range of other must exclude 0. An encrypted divisor takes a series,
-// whose accuracy falls as the ratio of its largest to its smallest value grows.
+// whose accuracy falls as the ratio of its largest to its smallest value grows. The result is then
+// v times the reciprocal, also in [Exact].
 func (v Value) Div(other any) Value {
 	divisor := v.operand(other)
 	if divisor.use().Place != formula.Encrypted {
@@ -39,7 +40,8 @@ func (v Value) Div(other any) Value {
 }
 
 // Pow returns v to the power of exponent. v may be negative only if the exponent is a whole
-// constant. For 2 to the power of x, write b.Constant(2).Pow(x).
+// constant. On the node, v must be above 0 unless it or the exponent is a single constant. For 2 to
+// the power of x, write b.Constant(2).Pow(x).
 func (v Value) Pow(exponent any) Value {
 	power := v.operand(exponent)
 	if power.use().Op == formula.Literal && power.isScalarConstant() && power.node.Values[0] == 2 {
@@ -84,7 +86,8 @@ func (v Value) Clamp(low, high float64) Value {
 
 // Map applies any function to each element. Prefer the named operations: the build can only sample
 // a function, and misses a spike that is narrower than 1/4,096 of the range. Unless Map comes
-// before Encrypt, every answer therefore says that its stated error is only sampled.
+// before Encrypt, every answer therefore says that its stated error is only sampled. Before
+// Encrypt, the client refuses a request that hits such a spike.
 func (v Value) Map(function func(float64) float64) Value {
 	if function == nil {
 		formula.Fail("the function is nil; pass one such as math.Sin")

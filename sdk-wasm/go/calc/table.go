@@ -49,6 +49,7 @@ func (b *Brain) readTable(declared *formula.Table) Table {
 		formula.Fail(file + " " + err.Error())
 	}
 
+	declared.Site = f.Here()
 	declared.Text, declared.Numbers = text, len(parsed.Rows)*len(parsed.Columns)
 	if declared.Secret {
 		declared.Text = parsed.StandIn(declared.Limits.Low)
@@ -63,6 +64,7 @@ func (b *Brain) readTable(declared *formula.Table) Table {
 			row.node.Place, row.node.Secret, row.node.Limits = formula.Model, true, declared.Limits
 		}
 		t.rows = append(t.rows, row)
+		declared.Rows = append(declared.Rows, row.node)
 	}
 	return t
 }

@@ -23,7 +23,7 @@ type Accuracy struct {
 
 // String returns a line for the author.
 func (a Accuracy) String() string {
-	text := fmt.Sprintf("± %s at %s, of %g allowed; %s", roundedUp(a.Error), a.Line, a.MaxError,
+	text := fmt.Sprintf("± %g at %s, of %g allowed; %s", roundUp(a.Error), a.Line, a.MaxError,
 		a.Params)
 	if a.Args != "" {
 		text = a.Args + ": " + text
@@ -50,8 +50,15 @@ func (t *trial) accuracy() []Accuracy {
 	return list
 }
 
-// roundedUp returns a bound with two significant digits.
-func roundedUp(bound float64) string {
+// roundUp returns a bound with two significant digits.
+func roundUp(bound float64) float64 {
 	unit := math.Pow(10, math.Floor(math.Log10(bound))-1)
-	return strconv.FormatFloat(math.Ceil(bound/unit)*unit, 'g', 6, 64)
+
+	// The text removes the error of the product, which could fall just below the bound.
+	for digits := math.Floor(bound / unit); ; digits++ {
+		rounded, _ := strconv.ParseFloat(strconv.FormatFloat(digits*unit, 'g', 3, 64), 64)
+		if !(rounded < bound) {
+			return rounded
+		}
+	}
 }

@@ -3,6 +3,7 @@ package planning
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -113,7 +114,7 @@ func parseCandidate(response entries, l layout) (*candidate, error) {
 			"one range, and apply the function to all of them at once", c.Series[seriesMax].Site, seriesMax)}
 	}
 
-	// The degrees are those that were asked for, so that no response can keep the search from ending.
+	// The degrees are those that were asked for, whatever the response says.
 	c.layout.Degrees = slices.Repeat([]int{degreeMin}, len(c.Series))
 	copy(c.layout.Degrees, l.Degrees)
 	return c, nil
@@ -199,7 +200,12 @@ func (c *candidate) when() map[string]string {
 // program records the candidate's Program, as its module would. That saves loading a module for
 // each candidate; the build runs the real one in the end.
 func (c *candidate) program(m *abi.Manifest) (*fhe.Program, error) {
-	return nativerun.Infer(replay{candidate: c}, abi.Digest{}, m, nil)
+	r := &replay{candidate: c}
+	program, err := nativerun.Infer(r, abi.Digest{}, m, nil)
+	if errors.Is(r.refusal, brain.ErrnoDepth) || errors.Is(r.refusal, brain.ErrnoLimit) {
+		return nil, fmt.Errorf("%w: %w", fhe.ErrDepth, err)
+	}
+	return program, err
 }
 
 // replay is a Brain whose infer follows a candidate's steps.
@@ -207,10 +213,12 @@ type replay struct {
 	brain.Brain
 
 	candidate *candidate
+	// refusal is the host's, which a failed run reports only as text.
+	refusal error
 }
 
 // Infer implements [brain.Brain].
-func (r replay) Infer(g *brain.Graph) error {
+func (r *replay) Infer(g *brain.Graph) error {
 	c := r.candidate
 	registers := make([]brain.Vector, len(c.Steps))
 	for i, s := range c.Steps {
@@ -245,10 +253,28 @@ func (r replay) Infer(g *brain.Graph) error {
 	for _, o := range c.Outputs {
 		g.Output(o.Name, registers[o.Register])
 	}
+	r.refusal = g.Err()
 	return nil
 }
 
 // sameProgram reports whether two layouts have led to the same steps and constants.
 func (c *candidate) sameProgram(other *candidate) bool {
 	return c.stored == other.stored && c.constants == other.constants
+}
+
+// arguments returns a candidate's public arguments, as in "sex=male".
+func (c *candidate) arguments() string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(c.Arguments)) {
+		pairs = append(pairs, name+"="+c.Arguments[name])
+	}
+	return strings.Join(pairs, ",")
+}
+
+// where names a candidate's public arguments in a sentence.
+func (c *candidate) where() string {
+	if len(c.Arguments) == 0 {
+		return ""
+	}
+	return " for " + c.arguments()
 }

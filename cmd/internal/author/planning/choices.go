@@ -26,8 +26,9 @@ type choices struct {
 	Compiler      string `json:"compiler"`
 	Params        string `json:"params"`
 	ToleranceBits int    `json:"tolerance_bits"`
-	// AnswerBits is set only for a sealed Brain.
-	AnswerBits int `json:"answer_bits,omitempty"`
+	// AnswerBits and Blocks are set only for a sealed Brain.
+	AnswerBits int  `json:"answer_bits,omitempty"`
+	Blocks     bool `json:"blocks,omitempty"`
 	// Layouts has one for each combination of public arguments.
 	Layouts []layout `json:"layouts"`
 }

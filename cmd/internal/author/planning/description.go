@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -66,11 +67,11 @@ func (p planner) describe(
 	for range tablesMax + 1 {
 		response, err := p.ask(ctx, tables)
 		file, missing := response["missing"]
-		if !missing && err != nil {
-			return nil, err
+		if err == nil {
+			return parseDescription(response, tables)
 		}
 		if !missing {
-			return parseDescription(response, tables)
+			return nil, err
 		}
 
 		if !filepath.IsLocal(file) {
@@ -79,6 +80,9 @@ func (p planner) describe(
 		text, cause := readTable(file)
 		if cause != nil {
 			return nil, fmt.Errorf("%w: %w", err, cause)
+		}
+		if !utf8.Valid(text) {
+			return nil, fmt.Errorf("%w: it is not UTF-8; save it as CSV in that encoding", err)
 		}
 		tables[tablePrefix+file] = string(text)
 	}

@@ -10,14 +10,13 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
 // parameterSets returns the sets from which the build chooses, smallest first. A Program that needs
 // more levels than the last has keeps no precision.
 func parameterSets() []string { return []string{"ckks-13", "ckks-14", "ckks-15"} }
 
-var errUnusedSecret = errors.New("the node does not use the secret table; use it, or remove it")
+var errUnusedSecret = errors.New("no number of the secret table has an effect on the answer")
 
 // A trial is a candidate as a Brain of its own, with one parameter set.
 type trial struct {
@@ -42,21 +41,11 @@ type trial struct {
 
 // tooDeep reports whether a larger parameter set could cure an error.
 func tooDeep(err error) bool {
-	return errors.Is(err, fhe.ErrDepth) || errors.Is(err, fhe.ErrLimit) ||
-		errors.Is(err, hostcall.ErrGuest)
+	return errors.Is(err, fhe.ErrDepth) || errors.Is(err, fhe.ErrLimit)
 }
 
-// price returns the trial with the first of some parameter sets that fits the candidate.
-func (c *candidate) price(d *description, sets []string) (t *trial, err error) {
-	for _, params := range sets {
-		if t, err = c.priceWith(d, params); !tooDeep(err) {
-			break
-		}
-	}
-	return t, err
-}
-
-func (c *candidate) priceWith(d *description, params string) (*trial, error) {
+// price returns the trial of a candidate with a parameter set, which is not judged yet.
+func (c *candidate) price(d *description, params string) (*trial, error) {
 	alone := *c
 	alone.Arguments = nil
 

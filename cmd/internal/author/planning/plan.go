@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -37,6 +36,8 @@ type Brain struct {
 	// Notes say what is only sampled, and what a seal reveals.
 	Notes, Warnings []string
 
+	// Blocks reports whether a sealed Brain is accurate enough for blocks of rows.
+	Blocks bool
 	// Noise is the least noise that a sealed Brain should state for each output. It is that of the
 	// largest numbers which the tables may have, and so says nothing about the real ones.
 	Noise map[string]float64
@@ -109,28 +110,14 @@ func (p planner) planBrain(ctx context.Context, sources Sources) (*Brain, error)
 
 // choose searches a layout for each combination of public arguments.
 func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial, error) {
-	sets := parameterSets()
-	trials := make([]*trial, d.Variants)
-
-	// All share one parameter set, so the earlier ones are searched again when one needs a larger set.
-	for variant := 0; variant < d.Variants; variant++ {
-		s := &search{planner: p, description: d, variant: variant, sets: sets}
-		t, err := s.run(ctx)
-		if err != nil {
-			return nil, nil, err
-		}
-
-		trials[variant] = t
-		larger := t.manifest.Params != sets[0]
-		sets = sets[slices.Index(sets, t.manifest.Params):]
-		if larger && variant > 0 {
-			variant = -1
-		}
+	trials, err := newLaboratory(p, d).find(ctx)
+	if err != nil {
+		return nil, nil, err
 	}
 
 	first := trials[0]
 	c := &choices{
-		Choices: choicesVersion, Params: sets[0], ToleranceBits: first.toleranceBits,
+		Choices: choicesVersion, Params: first.manifest.Params, ToleranceBits: first.toleranceBits,
 		Compiler: string(first.compiler),
 	}
 	for _, t := range trials {
@@ -141,7 +128,10 @@ func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial
 		return c, trials, nil
 	}
 
-	err := first.coarsen()
+	if c.Blocks, err = first.addBlock(); err != nil {
+		return nil, nil, err
+	}
+	err = first.coarsen()
 	c.AnswerBits = first.seal.answerBits
 	return c, trials, err
 }
@@ -157,7 +147,7 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 			return nil, err
 		}
 
-		t, err := c.priceWith(d, chosen.Params)
+		t, err := c.price(d, chosen.Params)
 		if err != nil {
 			return nil, err
 		}
@@ -167,7 +157,7 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 		}
 
 		if d.sealed() {
-			err = t.roundTo(chosen.AnswerBits)
+			err = t.followSeal(chosen)
 		}
 		if err != nil {
 			return nil, err
@@ -215,7 +205,7 @@ func (p planner) assemble(
 	if d.sealed() {
 		t := trials[0]
 		seal(m, chosen.AnswerBits)
-		b.Noise, b.outputs = t.seal.noise, t.Outputs
+		b.Blocks, b.Noise, b.outputs = chosen.Blocks, t.seal.noise, t.Outputs
 		b.Notes = append(b.Notes, d.disclosures(t)...)
 	}
 	return b, m.Check()

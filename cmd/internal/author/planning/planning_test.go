@@ -81,6 +81,29 @@ func TestNamedAccuracyCanBeReached(t *testing.T) {
 	}
 }
 
+func TestAdviceCoversEveryOutputAndVariant(t *testing.T) {
+	twoOutputs := func(first, second float64) planner {
+		return nativePlanner(func(b *calc.Brain) {
+			high := map[string]float64{"narrow": 2, "wide": 3}[b.Public("range", "narrow", "wide")]
+			x := calc.Encrypt(b.Number("x", 0, 1, "")).Mul(high).Add(1)
+			b.Answer("square", x.Square().Decrypt(first), "")
+			b.Answer("cube", x.Square().Mul(x).Decrypt(second), "")
+		})
+	}
+
+	_, err := twoOutputs(1e-9, 1e-9).planBrain(t.Context(), Sources{})
+	named := regexp.MustCompile(`here is (\S+), not 1e-09`).FindAllStringSubmatch(fmt.Sprint(err), -1)
+	if len(named) != 2 {
+		t.Fatalf("got %v", err)
+	}
+
+	first, _ := strconv.ParseFloat(named[0][1], 64)
+	second, _ := strconv.ParseFloat(named[1][1], 64)
+	if _, again := twoOutputs(first, second).planBrain(t.Context(), Sources{}); again != nil {
+		t.Errorf("following %v gives %v", err, again)
+	}
+}
+
 func TestTooDeepAFormulaIsRefused(t *testing.T) {
 	_, err := nativePlanner(func(b *calc.Brain) {
 		x := calc.Encrypt(b.Number("x", 0, 1, ""))
@@ -228,6 +251,23 @@ func TestPlanThatDependsOnSecretsIsRefused(t *testing.T) {
 	}
 }
 
+func TestPlannerCannotChangeItsNumberOfSeries(t *testing.T) {
+	p := logistic(0.001)
+	runs := 0
+	fickle := func(ctx context.Context, request *hostcall.Request) (map[string][]float64, error) {
+		vectors, err := p(ctx, request)
+		response, _ := unpack(vectors["response"])
+		if runs++; runs > 2 {
+			response["report"] = strings.Replace(response["report"], `"series":[`, `"series":[{},`, 1)
+		}
+		return map[string][]float64{"response": pack(response.text())}, err
+	}
+
+	if _, err := planner(fickle).planBrain(t.Context(), Sources{}); !errors.Is(err, errResponse) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func pack(text string) []float64 {
 	numbers := make([]float64, 2+len(text)/bytesPerNumber)
 	numbers[0] = float64(len(text))
@@ -317,7 +357,7 @@ func FuzzResponse(f *testing.F) {
 		if raised := c.raisedDegrees(d.sealed()); raised != nil && slices.Max(raised) > abi.PolyDegreeMax {
 			t.Errorf("%v is raised too far", c.layout)
 		}
-		if trial, err := c.priceWith(d, "ckks-13"); err == nil && trial.program == nil {
+		if trial, err := c.price(d, "ckks-13"); err == nil && trial.program == nil {
 			t.Error("the trial has no Program")
 		}
 	})

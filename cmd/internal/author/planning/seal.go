@@ -1,9 +1,11 @@
 package planning
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -15,18 +17,33 @@ import (
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
-// noiseMargin is the factor by which the stated noise exceeds that of one row with stand-ins. It
-// usually covers the real tables and a block too, so that the stated noise tells nothing about
-// them.
+// noiseMargin is the factor by which the stated noise exceeds that with stand-ins. It usually
+// covers the real tables, so that the stated noise tells nothing about them.
 const noiseMargin = 4
 
-// A sealTrial is the Plan of a sealed trial. No proof covers it, so its error is the noise of an
-// honest member, and the rounding of its answer.
+// A sealTrial has the Plans of a sealed trial. No proof covers them, so their error is the noise of
+// an honest member, and the rounding of its answer.
 type sealTrial struct {
-	compiled   *fhe.Compiled
+	// plans has the Plan for one row, and that for a block if there is one.
+	plans      []*fhe.Compiled
 	answerBits int
-	// noise bounds the noise of each output.
+	// noise bounds the noise of each output under all plans.
 	noise map[string]float64
+}
+
+// with returns a copy that has one more Plan.
+func (s sealTrial) with(compiled *fhe.Compiled) (*sealTrial, error) {
+	honest, err := compiled.Noise()
+	if err != nil {
+		return nil, err
+	}
+
+	noise := make(map[string]float64)
+	for _, o := range honest.Outputs {
+		bound := sealing.Coarse(math.Ldexp(noiseMargin*sealing.Deviations, -o.HonestBits))
+		noise[o.Name] = max(bound, s.noise[o.Name])
+	}
+	return &sealTrial{plans: append(slices.Clip(s.plans), compiled), noise: noise}, nil
 }
 
 // seal marks a manifest as sealed. It promises no proven precision, since nobody proves a seal.
@@ -36,15 +53,9 @@ func seal(m *abi.Manifest, answerBits int) {
 }
 
 // judgeSeal judges a trial with the finest rounding that its answer has room for.
-func (t *trial) judgeSeal(compiled *fhe.Compiled) error {
-	noise, err := compiled.Noise()
-	if err != nil {
+func (t *trial) judgeSeal(row *fhe.Compiled) (err error) {
+	if t.seal, err = (sealTrial{}).with(row); err != nil {
 		return err
-	}
-
-	t.seal = &sealTrial{compiled: compiled, noise: make(map[string]float64)}
-	for _, o := range noise.Outputs {
-		t.seal.noise[o.Name] = sealing.Coarse(math.Ldexp(noiseMargin*sealing.Deviations, -o.HonestBits))
 	}
 
 	for bits := abi.AnswerBitsMax; bits >= abi.AnswerBitsMin; bits-- {
@@ -60,15 +71,21 @@ func (t *trial) judgeSeal(compiled *fhe.Compiled) error {
 
 // roundTo sets the bits of an answer, and finds the errors that clients will then state.
 func (t *trial) roundTo(answerBits int) error {
-	m := t.manifest
-	seal(m, answerBits)
+	seal(t.manifest, answerBits)
 
-	sealed := sealing.Brain{Manifest: m, Program: t.program, Model: t.model}
-	plan, err := sealed.Describe(t.seal.compiled)
+	var faces []*face.Face
+	for _, compiled := range t.seal.plans {
+		plan, err := t.sealedBrain().Describe(compiled)
+		if err != nil {
+			return err
+		}
+		faces = append(faces, plan.Face)
+	}
+
+	totals, err := stated.Largest(t.manifest, about.Analysis{Errors: t.seal.noise}, faces...)
 	if err != nil {
 		return err
 	}
-	totals := stated.Sealed(m, about.Analysis{Errors: t.seal.noise}, plan.Scheme)
 
 	t.seal.answerBits = answerBits
 	t.encryption = nil
@@ -76,6 +93,37 @@ func (t *trial) roundTo(answerBits int) error {
 		t.encryption = append(t.encryption, float64(totals[o.Name]*o.Unit)-o.fitError(true))
 	}
 	return nil
+}
+
+func (t *trial) sealedBrain() sealing.Brain {
+	return sealing.Brain{Manifest: t.manifest, Program: t.program, Model: t.model}
+}
+
+// addBlock adds the Plan for a block of rows, and reports whether the trial still passes with it.
+// Otherwise the trial stays as it was.
+func (t *trial) addBlock() (bool, error) {
+	rowOnly := t.seal
+
+	block, err := t.sealedBrain().Compile(sealing.Block)
+	if err == nil {
+		t.seal, err = rowOnly.with(block.Compiled)
+	}
+	if err == nil && t.roundTo(rowOnly.answerBits) == nil && t.passes() {
+		return true, nil
+	}
+
+	t.seal = rowOnly
+	return false, t.roundTo(rowOnly.answerBits)
+}
+
+// followSeal applies stored choices to a judged trial.
+func (t *trial) followSeal(chosen *choices) error {
+	if chosen.Blocks {
+		if added, err := t.addBlock(); err != nil || !added {
+			return cmp.Or(err, errInaccurate)
+		}
+	}
+	return t.roundTo(chosen.AnswerBits)
 }
 
 // coarsen sets the fewest bits with which a trial passes, since each bit tells clients more.
@@ -87,8 +135,8 @@ func (t *trial) coarsen() error {
 	}
 }
 
-// CheckSeal checks the finished module of a sealed Brain, which has the real tables and may have
-// blocks, against the accuracy that was planned for one row with stand-ins.
+// CheckSeal checks the finished module of a sealed Brain, whose noise is that of the real tables,
+// against the accuracy that was planned with stand-ins.
 func (b *Brain) CheckSeal(module []byte) error {
 	faces, err := face.Read(module)
 	if err != nil {
@@ -109,8 +157,8 @@ func (b *Brain) CheckSeal(module []byte) error {
 
 	for _, o := range b.outputs {
 		if total := totals[o.Name] * o.Unit; !(total <= o.Accuracy) {
-			return &MistakeError{fmt.Sprintf("%s: with the real tables and blocks, the accuracy here is "+
-				"%s, not %g; build with --no-blocks, or widen the tables' range", o.Site, roundedUp(total),
+			return &MistakeError{fmt.Sprintf("%s: the real tables cause more noise than was planned "+
+				"for, so the error is %g, not %g; widen their declared range", o.Site, roundUp(total),
 				o.Accuracy)}
 		}
 	}

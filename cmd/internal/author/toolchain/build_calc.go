@@ -4,9 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -14,30 +20,43 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
 // tableBytesMax bounds a table's file, which must fit into a request to the planner.
 const tableBytesMax = abi.RequestBytesMax
 
-// mayPlanItself reports whether a directory has Go code and no manifest, as a Brain of package calc
-// does.
+// mayPlanItself reports whether a directory may be a Brain of package calc: it imports that package,
+// or it has Go code and no manifest.
 func mayPlanItself(o BuildOptions) bool {
-	if o.Module != "" || o.Manifest != "" {
-		return false
-	}
-	if _, err := os.Stat(filepath.Join(o.Dir, ManifestFile)); !errors.Is(err, fs.ErrNotExist) {
-		return false
-	}
-	if isFile(filepath.Join(o.Dir, RecipeFile)) {
+	if o.Module != "" || o.Manifest != "" || isFile(filepath.Join(o.Dir, RecipeFile)) {
 		return false
 	}
 
 	sources, _ := fs.Glob(os.DirFS(o.Dir), "*.go")
-	return len(sources) > 0
+	sources = slices.DeleteFunc(sources, func(name string) bool {
+		return strings.HasSuffix(name, "_test.go")
+	})
+	if _, err := os.Stat(filepath.Join(o.Dir, ManifestFile)); errors.Is(err, fs.ErrNotExist) {
+		return len(sources) > 0
+	}
+
+	return slices.ContainsFunc(sources, func(name string) bool {
+		path := filepath.Join(o.Dir, name)
+		syntax, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ImportsOnly)
+		return err == nil && slices.ContainsFunc(syntax.Imports, func(imported *ast.ImportSpec) bool {
+			return imported.Path.Value == strconv.Quote(brain.ModulePath+"/calc")
+		})
+	})
 }
 
 // buildCalc builds a Brain of package calc, whose manifest and model follow from its code.
 func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
+	if manifest := filepath.Join(o.Dir, ManifestFile); isFile(manifest) {
+		return nil, fmt.Errorf("a Brain of package calc has no %s, because the build writes one; delete %s",
+			ManifestFile, manifest)
+	}
+
 	o.Progress("compiling the module")
 	module, err := Compile(ctx, o)
 	if err != nil {
@@ -68,6 +87,7 @@ func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
 		return nil, err
 	}
 
+	o.NoBlocks = o.NoBlocks || !o.planned.Blocks
 	if built, err = buildFrom(ctx, o, read, texts, allowed); err != nil {
 		return nil, err
 	}
@@ -81,7 +101,8 @@ func plan(ctx context.Context, o BuildOptions, module []byte) (*planning.Brain, 
 	sources := planning.Sources{
 		Code: module,
 		ReadTable: func(file string) ([]byte, error) {
-			return readText(filepath.Join(o.Dir, filepath.FromSlash(file)), tableBytesMax)
+			// The text stays as it is, so that the build reads what `go test` reads.
+			return readBounded(filepath.Join(o.Dir, filepath.FromSlash(file)), tableBytesMax)
 		},
 	}
 
@@ -91,11 +112,7 @@ func plan(ctx context.Context, o BuildOptions, module []byte) (*planning.Brain, 
 		return nil, err
 	}
 
-	planned, err := planning.Plan(ctx, o.sandbox, sources)
-	if _, mistake := errors.AsType[*planning.MistakeError](err); mistake {
-		return nil, fmt.Errorf("%w: %w", ErrSource, err)
-	}
-	return planned, err
+	return planning.Plan(ctx, o.sandbox, sources)
 }
 
 // plannedSources returns what the build of any other Brain reads from files.
@@ -108,16 +125,17 @@ func plannedSources(o BuildOptions) (*brainsrc.Brain, *about.Section, error) {
 	if err := randomise(read); err != nil {
 		return nil, nil, err
 	}
+	if read.Manifest.IsSealed() && !planned.Blocks {
+		read.Notes = append(read.Notes, "no blocks, so tables are scored row by row; a larger error in "+
+			"Decrypt may allow them")
+	}
 
 	own, err := readAbout(o.Dir, read.Manifest)
 	if err != nil {
 		return nil, nil, err
 	}
 	texts, err := planned.Texts(own)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", ErrSource, err)
-	}
-	return read, texts, nil
+	return read, texts, err
 }
 
 // storeChoices writes new choices beside the sources. The module is complete without them, so a

@@ -54,8 +54,6 @@ func TestCalcBrainHasNoManifest(t *testing.T) {
 
 	dir := newCalc(t, "")
 	write(t, filepath.Join(dir, toolchain.ManifestFile), string(must(os.ReadFile(manifest))))
-	model := must(os.ReadFile(filepath.Join(byHand, "model.bin")))
-	write(t, filepath.Join(dir, "model.bin"), string(model))
 	wantText(t, buildError(t, dir), "has no manifest.json")
 
 	if err := os.Remove(manifest); err != nil {

@@ -96,9 +96,10 @@ func errorLines(v *client.Verification) (text string) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(v.Errors)) {
-		text += "  error     " + display.Plain(name) + " is within " + display.Bound(v.Errors[name]) +
-			" of the exact formula, with the Brain's own error\n"
+		text += "  error     the raw output " + display.Plain(name) + " is within " +
+			display.Bound(v.Errors[name]) + " of the exact formula, with the Brain's own error\n"
 	}
+	text += "            that is in the Brain's internal scale; ask stated it in the answer's units\n"
 	text += "            a label that this error could change stays open, despite the proof\n"
 
 	if v.Sampled {

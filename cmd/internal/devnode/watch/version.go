@@ -158,6 +158,22 @@ func install(ctx context.Context, cfg Config, v *version) error {
 	return err
 }
 
+// withdraw takes a version out of service, which frees its name.
+func withdraw(ctx context.Context, cfg Config, b Brain) error {
+	if b.Sealed {
+		return seller.WithLock(ctx, cfg.Home, func() {}, func() error {
+			_, err := cfg.Client.RemoveSeal(ctx, b.Name)
+			return err
+		})
+	}
+
+	number, err := modules.NumberOf(ctx, cfg.Client, b.Name)
+	if err != nil {
+		return err
+	}
+	return cfg.Client.Retire(ctx, number)
+}
+
 func publish(ctx context.Context, cfg Config, v *version) error {
 	offer, err := seller.OpenOffer(seller.Source{File: v.file})
 	if err != nil {

@@ -94,7 +94,7 @@ func (w *Watcher) poll(ctx context.Context) *Report {
 	w.built = w.seen
 
 	if v.report.Problem == "" {
-		if err := w.install(ctx, w.cfg, v); err != nil {
+		if err := w.replace(ctx, v); err != nil {
 			v.report.Problem = err.Error()
 		}
 	}
@@ -104,6 +104,19 @@ func (w *Watcher) poll(ctx context.Context) *Report {
 
 	v.report.Milliseconds = w.cfg.Now().Sub(began).Milliseconds()
 	return w.conclude(v)
+}
+
+// replace installs a version. A seal and a public Brain cannot share a name, so if the author has
+// made one into the other, the live version must go first.
+func (w *Watcher) replace(ctx context.Context, v *version) error {
+	if old := w.live; old != nil && old.report.Name == v.report.Name &&
+		old.report.Sealed != v.report.Sealed {
+		if err := withdraw(ctx, w.cfg, old.report.Brain); err != nil {
+			return err
+		}
+		w.live = nil
+	}
+	return w.install(ctx, w.cfg, v)
 }
 
 // conclude completes the report of a version, and remembers the version if the node now runs it.

@@ -81,6 +81,7 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 		}
 		l.NotGiven, l.Notices = l.NotGiven || a.NotGiven != nil, l.Notices || len(a.Notices) > 0
 		l.Bounded = l.Bounded || hasStatedError(a.Precision)
+		l.EachBounded = l.EachBounded || a.Precision != nil && a.Precision.Formula != ""
 		l.Reasons = a.Reasons != nil
 		l.Versioned = NamesVersion(a.Attestation.State == client.AttestationMembers, a.Version)
 		for _, n := range a.Answer.Numbers {

@@ -109,3 +109,20 @@ func TestOwnErrorHasAColumn(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+func TestEachOfSeveralNumbersHasItsError(t *testing.T) {
+	result := &client.Result{Precision: &client.Precision{
+		Formula: client.FormulaBounded, Numbers: map[string]float64{"share": 0.25, "price": 8},
+	}}
+	result.Answer.Numbers = []client.Number{{Name: "share", Value: 1}, {Name: "price", Value: 900}}
+
+	var out strings.Builder
+	table := &client.Rows{List: make([]client.Row, 2)}
+	err := csvask.Write(&out, table, []csvask.Answer{{Result: result}, {Refused: "no"}}, ';')
+
+	header := ";stated error;stated error of share;stated error of price\n"
+	if got := out.String(); err != nil || !strings.Contains(got, header) ||
+		!strings.Contains(got, ";8;0,25;8\n") || !strings.HasSuffix(got, ";no;;;\n") {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

@@ -20,6 +20,9 @@ type Layout struct {
 	Numbers []string
 	// Unlabeled omits "answer". The others add "not given", "notices" and "stated error".
 	Unlabeled, NotGiven, Notices, Bounded bool
+	// EachBounded adds "stated error of NAME" for each of several numbers, which can differ in their
+	// units. The column "stated error" has only the largest.
+	EachBounded bool
 	// Versioned adds "version" and "module", which identify the model of an answer.
 	Versioned bool
 	// Reasons adds "reason 1" to "reason 4".
@@ -77,7 +80,18 @@ func (l *Layout) trailing() []string {
 	for i := range names {
 		names[i] = ReasonColumn(i)
 	}
-	return slices.Concat(names, []string{"attestation", "refused"}, optional)
+	each := l.eachError(func(name string) string { return "stated error of " + name })
+	return slices.Concat(names, []string{"attestation", "refused"}, optional, each)
+}
+
+// eachError returns the cells of [Layout.EachBounded], which are the last ones.
+func (l *Layout) eachError(cell func(number string) string) (cells []string) {
+	for _, name := range l.Numbers {
+		if l.EachBounded && len(l.Numbers) > 1 {
+			cells = append(cells, cell(name))
+		}
+	}
+	return cells
 }
 
 // reasons returns the cells of the main reasons, if the layout has them. e may be nil.
@@ -102,6 +116,9 @@ func (l *Layout) Numeric() []bool {
 		slices.Repeat([]bool{true}, len(l.Numbers)), make([]bool, len(l.trailing())))
 	if l.Bounded {
 		numeric[len(numeric)-len(l.trailing())+slices.Index(l.trailing(), "stated error")] = true
+	}
+	for i := range l.eachError(Cell) {
+		numeric[len(numeric)-1-i] = true
 	}
 	return numeric
 }
@@ -140,7 +157,8 @@ func (l *Layout) Cells(a Answer) []string {
 	}
 	if a.Result == nil {
 		return slices.Concat(cells, l.label(""), make([]string, len(l.Numbers)), l.reasons(nil),
-			[]string{"", a.Refused}, l.pick("", "", "", "", ""))
+			[]string{"", a.Refused}, l.pick("", "", "", "", ""),
+			l.eachError(func(string) string { return "" }))
 	}
 	number := func(name string) string {
 		if v, ok := a.Answer.Get(name); ok {
@@ -166,8 +184,20 @@ func (l *Layout) Cells(a Answer) []string {
 	if p := a.Precision; hasStatedError(p) && len(p.Numbers) > 0 {
 		stated = formatNumber(slices.Max(slices.Collect(maps.Values(p.Numbers))))
 	}
-	return append(append(cells, a.Attestation.String(), ""),
-		l.pick(notGiven, strings.Join(notices, "; "), stated, a.Version, a.Module.String())...)
+	return slices.Concat(cells, []string{a.Attestation.String(), ""},
+		l.pick(notGiven, strings.Join(notices, "; "), stated, a.Version, a.Module.String()),
+		l.eachError(func(name string) string { return errorCell(a.Precision, name) }))
+}
+
+// errorCell returns the stated error of a number, or "" if it has none.
+func errorCell(p *client.Precision, number string) string {
+	if p == nil {
+		return ""
+	}
+	if bound, ok := p.Numbers[number]; ok {
+		return formatNumber(bound)
+	}
+	return ""
 }
 
 // hasStatedError reports whether an answer's error includes the Brain's own, and so gets a column.

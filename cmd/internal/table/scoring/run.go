@@ -251,7 +251,8 @@ func (r *Run) layout(ctx context.Context, copied []int) (_ csvask.Layout, fixed 
 
 	l := csvask.NewLayout(r.Table.Columns, copied)
 	l.Numbers = shape.Numbers
-	l.Bounded = shape.Model == client.ModelBounded || stated.AgainstFormula(r.Brain.Manifest())
+	l.EachBounded = stated.AgainstFormula(r.Brain.Manifest())
+	l.Bounded = shape.Model == client.ModelBounded || l.EachBounded
 	l.NotGiven = true
 	l.Notices = true
 	l.Reasons = r.Brain.ReasonGroups() != nil

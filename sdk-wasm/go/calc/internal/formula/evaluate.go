@@ -1,6 +1,7 @@
 package formula
 
 import (
+	"errors"
 	"math"
 	"slices"
 
@@ -9,6 +10,9 @@ import (
 
 // stepSteepness makes the operation Step reach 0.999 at 1.
 const stepSteepness = 2.19
+
+// ErrNotFinite refuses a request for which [Results.Finite] is false.
+var ErrNotFinite = errors.New("a function in Map is not finite for this request")
 
 // Results holds the value of each evaluated node, by its ID.
 type Results [][]interval.Interval

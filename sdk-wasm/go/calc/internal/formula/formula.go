@@ -4,6 +4,8 @@
 package formula
 
 import (
+	"slices"
+
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 )
 
@@ -43,6 +45,8 @@ type Table struct {
 	Numbers int
 	// Text is the content that the module may have: for a secret table, that of a stand-in.
 	Text string
+	Rows []*Node
+	Site Site
 }
 
 // A Place says who can know a value.
@@ -199,14 +203,19 @@ func (f *Formula) Select(condition func(*Node) bool) []*Node {
 }
 
 // Sampled reports whether the answer's error rests on samples of a function. A function of the
-// request alone does not count, because the client computes it exactly and checks its range.
+// request alone does not count, because the client computes it exactly, and checks the range of
+// whatever it encrypts or can require.
 func (f *Formula) Sampled() bool {
+	isMap := func(n *Node) bool { return n.Op == Map && n.Place != Constant }
 	for _, n := range f.Reach(f.Answers(), nil) {
-		if n.Op == Map && n.Place != Constant && n.Place != Request {
+		if isMap(n) && n.Place != Request {
 			return true
 		}
 	}
-	return false
+
+	unchecked := f.Select(func(n *Node) bool { return n.Op == Require && n.Secret })
+	isEncrypt := func(n *Node) bool { return n.Op == Encrypt }
+	return slices.ContainsFunc(f.Reach(unchecked, isEncrypt), isMap)
 }
 
 // IsScalarConstant reports whether the node is one public number.

@@ -99,7 +99,8 @@ func (r Results) whyUndefined(n *Node, i int) string {
 	case n.Op == Sqrt:
 		return "the argument of Sqrt can be " + first + ", but must not be negative" + fix
 	case n.Op == Log:
-		return "the argument of the logarithm can be " + first + ", but must be above 0" + fix
+		return "the argument of Log, or the base of an encrypted Pow, can be " + first +
+			", but must be above 0" + fix
 	case n.Op == Pow:
 		return "the base can be " + first + " and the exponent " + last +
 			", and not all these powers are finite" + fix

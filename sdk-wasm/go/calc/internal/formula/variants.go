@@ -110,11 +110,27 @@ func checkUsed(variants []*Formula) {
 		}
 	}
 
-	for _, field := range variants[0].Fields {
+	checkFieldsUsed(variants[0].Fields, used)
+	checkTablesUsed(variants[0].Tables, used)
+}
+
+func checkFieldsUsed(fields []*Field, used []*Node) {
+	for _, field := range fields {
 		reads := func(n *Node) bool { return n.Field != nil && n.Field.Name == field.Name }
 		if !field.Public && !slices.ContainsFunc(used, reads) {
 			FailAt(field.Site, "the answer does not depend on "+strconv.Quote(field.Name)+
 				"; use the field, or remove it")
+		}
+	}
+}
+
+// checkTablesUsed fails for a secret table without an effect, which would seal the Brain for
+// nothing. A public one may serve only for its names.
+func checkTablesUsed(tables []*Table, used []*Node) {
+	isUsed := func(n *Node) bool { return slices.Contains(used, n) }
+	for _, t := range tables {
+		if t.Secret && !slices.ContainsFunc(t.Rows, isUsed) {
+			FailAt(t.Site, "the answer does not depend on "+t.File+"; use the table, or remove it")
 		}
 	}
 }

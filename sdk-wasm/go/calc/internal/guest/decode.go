@@ -12,8 +12,6 @@ import (
 // errorSteps is the number of steps at which a Map after Decrypt is sampled within the error.
 const errorSteps = 16
 
-var errNotFinite = errors.New("a function in Map is not finite for this request")
-
 // Decode implements [brain.Brain]. In an error run, each output ends with a radius, and the answer
 // has the largest error of each number, and the label only if it is settled.
 func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
@@ -45,7 +43,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 
 	centre := evaluate(points)
 	if !centre.Finite(nodes) {
-		return errNotFinite
+		return formula.ErrNotFinite
 	}
 	if len(ranges) == 0 {
 		answerValues(ans, f, centre)
@@ -54,7 +52,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 
 	around := evaluate(ranges)
 	if !around.Finite(nodes) {
-		return errNotFinite
+		return formula.ErrNotFinite
 	}
 	answerErrors(ans, f, centre, around)
 	return nil

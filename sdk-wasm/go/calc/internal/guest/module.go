@@ -7,6 +7,7 @@ package guest
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -53,8 +54,9 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 	}
 
 	limits := f.Select(func(n *formula.Node) bool { return n.Op == formula.Require && !n.Secret })
-	roots := limits
-	for _, input := range plan.Inputs {
+	vectors := slices.Concat(plan.Inputs, plan.Unsent)
+	roots := slices.Clone(limits)
+	for _, input := range vectors {
 		roots = append(roots, f.Nodes[input.Node])
 	}
 
@@ -68,12 +70,14 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 		return err
 	}
 
-	for i, input := range plan.Inputs {
+	for i, input := range vectors {
 		numbers, err := encodeInput(f.Nodes[input.Node], results[input.Node], input.Elements)
 		if err != nil {
 			return err
 		}
-		enc.Put(inputName(i), 0, numbers)
+		if i < len(plan.Inputs) {
+			enc.Put(inputName(i), 0, numbers)
+		}
 	}
 	return nil
 }

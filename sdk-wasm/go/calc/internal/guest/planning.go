@@ -83,7 +83,9 @@ func (p *planner) table(file string) string {
 // describe checks all variants, and reports what they have in common.
 func (p *planner) describe() string {
 	variants := formula.Variants(p.trace)
-	p.checkStable(variants[0])
+	for number, f := range variants {
+		p.checkStable(number, f, len(variants))
+	}
 
 	var publicNames []string
 	for _, field := range variants[0].PublicFields() {
@@ -100,17 +102,17 @@ func (p *planner) describe() string {
 		Entry("tables", tables.String())
 }
 
-func (p *planner) checkStable(first *formula.Formula) {
+func (p *planner) checkStable(variant int, first *formula.Formula, variants int) {
 	// Each run parses the tables again, so a Brain with large ones gets fewer.
 	bytes := 1
 	for _, t := range first.Tables {
 		bytes += len(p.request[tablePrefix+t.File])
 	}
 
-	for range min(repeatsMax, 1+(1<<19)/bytes) {
-		f := p.module.Trace(Source{Table: p.table, Public: formula.Variant(0)})
+	for range min(repeatsMax, 1+(1<<19)/bytes/variants) {
+		f := p.module.Trace(Source{Table: p.table, Public: formula.Variant(variant)})
 		if f.Fingerprint() != first.Fingerprint() {
-			formula.FailAt(first.Site, "the function declares something else in each run; range over a "+
+			formula.FailAt(first.FirstDifference(f), "this differs from one run to the next; range over a "+
 				"slice instead of a map, and use no random numbers and no global state")
 		}
 	}

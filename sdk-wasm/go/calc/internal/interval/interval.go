@@ -142,17 +142,31 @@ func (a Interval) Sampled(f func(float64) float64, steps int) Interval {
 	for i := 1; i <= steps; i++ {
 		next := f(min(a.Low+(a.High-a.Low)*float64(i)/float64(steps), a.High))
 		result = result.Hull(Point(next))
-
-		// Where the function turns, its peak lies between the samples.
-		rise, fall := current-previous, current-next
-		if rise > 0 && fall >= 0 {
-			result = result.Hull(Point(current + max(rise, fall)/2))
-		} else if rise < 0 && fall <= 0 {
-			result = result.Hull(Point(current + min(rise, fall)/2))
+		if i > 1 {
+			result = result.Hull(Point(peak(previous, current, next)))
 		}
 		previous, current = current, next
 	}
 	return result
+}
+
+// peak allows for a function that turns between three successive samples. It returns a value beyond
+// the turn, or the middle sample if there is none.
+func peak(previous, current, next float64) float64 {
+	rise, fall := current-previous, current-next
+	bend := rise + fall
+
+	// The parabola through the samples turns at this many steps from the middle one. A turn right at
+	// an end needs no allowance, which keeps the square of a number from 0 on from becoming negative.
+	turn := (rise - fall) / (2 * bend)
+	switch {
+	case !(math.Abs(turn) < 1-0x1p-20):
+		return current
+	case bend > 0:
+		return max(previous, current, next) + bend/2
+	default:
+		return min(previous, current, next) + bend/2
+	}
 }
 
 // String returns "1 to 10", or the number of a point.

@@ -1,6 +1,7 @@
 package lower
 
 import (
+	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
@@ -99,11 +100,14 @@ func (l *lowering) series(forms []form, function enclosure) []form {
 	}
 
 	argument, scale, drift := l.argument(forms)
+
+	// Scaling rounds, and a steep function would magnify a last bit that is missing at an end.
+	rounding := 0x1p-50 * (math.Abs(scale.Offset) + math.Abs(scale.Factor))
 	target := series.Target{
 		Domain: scale.Register(domain),
 		Drift:  drift.total(),
 		Enclose: func(t interval.Interval) interval.Interval {
-			return function(scale.Value(t).Clamp(domain))
+			return function(scale.Value(t).Widen(rounding).Clamp(domain))
 		},
 	}
 

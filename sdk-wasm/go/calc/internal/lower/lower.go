@@ -95,6 +95,9 @@ func Lower(f *formula.Formula, choices Choices, reveal bool) *Result {
 		}
 		l.forms[n.ID] = forms
 	}
+
+	l.Plan.prune()
+	l.listUnsent(f)
 	return &l.Result
 }
 
@@ -116,7 +119,7 @@ func (l *lowering) schedule(f *formula.Formula) []*formula.Node {
 
 func (l *lowering) sources(n *formula.Node) []*formula.Node {
 	switch {
-	case n.Op == formula.Encrypt, n.Place == formula.Constant, n.Place == formula.Model:
+	case n.Op == formula.Encrypt, n.Op != formula.Decrypt && l.isKnown(n):
 		return nil
 	case l.isCurve(n):
 		return []*formula.Node{l.chains[n.ID].base}
@@ -127,9 +130,16 @@ func (l *lowering) sources(n *formula.Node) []*formula.Node {
 	}
 }
 
+// isKnown reports whether the build knows a value. An encrypted one is known if its range is a
+// point, like the larger of 5 and a number below 1.
+func (l *lowering) isKnown(n *formula.Node) bool {
+	varies := func(r interval.Interval) bool { return !r.IsPoint() }
+	return n.Place != formula.Encrypted || !slices.ContainsFunc(l.ranges[n.ID], varies)
+}
+
 func (l *lowering) lower(n *formula.Node) []form {
 	switch {
-	case n.Place != formula.Encrypted:
+	case l.isKnown(n):
 		return l.constants(n)
 	case n.Op == formula.Encrypt:
 		return l.input(n)
@@ -160,7 +170,7 @@ func (l *lowering) constants(n *formula.Node) []form {
 	forms := make([]form, n.Length)
 	for i, limits := range l.ranges[n.ID] {
 		w := weight{limits.Low, limits}
-		if l.tables != nil {
+		if l.tables != nil && !limits.IsPoint() {
 			w.value = l.tables.At(n, i).Low
 		}
 		forms[i] = constantForm(w)
@@ -206,7 +216,11 @@ func (l *lowering) extreme(left, right []form, op formula.Op) []form {
 }
 
 func (l *lowering) repeated(n *formula.Node, length int) []form {
-	return slices.Repeat(l.forms[n.ID], length/n.Length)
+	forms := l.forms[n.ID]
+	if n.Length < length {
+		l.checkRoom(length * len(forms[0].terms))
+	}
+	return slices.Repeat(forms, length/n.Length)
 }
 
 func zip(left, right []form, combine func(a, b form) form) []form {

@@ -13,7 +13,9 @@ type Plan struct {
 	// Tensor is the number of the model's tensor that has the constants.
 	Tensor          int
 	Inputs, Outputs []Vector
-	Steps           []Step
+	// Unsent has each Encrypt that the steps do not need, as long as its values keep their ranges.
+	Unsent []Vector
+	Steps  []Step
 }
 
 // A Vector connects an Encrypt or a Decrypt with its register.
@@ -143,6 +145,7 @@ func (c *codec) plan(p *Plan) {
 	integer(c, &p.Tensor)
 	list(c, &p.Inputs, c.vector)
 	list(c, &p.Outputs, c.vector)
+	list(c, &p.Unsent, c.vector)
 	list(c, &p.Steps, func(s *Step) {
 		integer(c, &s.Op)
 		for _, field := range []*int{&s.A, &s.B, &s.Offset, &s.Count} {

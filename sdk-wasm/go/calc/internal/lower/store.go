@@ -46,13 +46,18 @@ func (l *lowering) emit(step Step, constants []int64) int {
 	return len(l.Plan.Steps) - 1
 }
 
-// reserve fails unless there is room for more constants.
+// reserve returns that many constants for a step.
 func (l *lowering) reserve(count int) []int64 {
-	if len(l.Constants)+count > constantsMax {
-		l.fail("the node would need more than " + strconv.Itoa(constantsMax) + " constants; use shorter " +
-			"vectors, or do more before Encrypt")
-	}
+	l.checkRoom(count)
 	return make([]int64, count)
+}
+
+// checkRoom fails unless the Program can have that many more constants.
+func (l *lowering) checkRoom(count int) {
+	if len(l.Constants)+count > constantsMax {
+		l.fail("the node would need more than " + strconv.Itoa(constantsMax) + " constants; use " +
+			"shorter vectors, or do more before Encrypt")
+	}
 }
 
 // quantise rounds a weight to a constant of the model.

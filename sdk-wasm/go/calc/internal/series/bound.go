@@ -62,7 +62,7 @@ func (s Series) Bound(target Target) Bound {
 		b.cover(ends[i], ends[i+1], halvingsMax)
 	}
 
-	b.Error += evaluationError * s.Size()
+	b.Error += evaluationError * s.size()
 	return b.Bound
 }
 
@@ -99,7 +99,7 @@ func (b *bounder) visit(t float64) node {
 }
 
 func (b *bounder) cover(left, right node, halvings int) {
-	// Require two nodes, the series leaves their chord by no more than this.
+	// Between two nodes, the series leaves their chord by no more than this.
 	width := right.t - left.t
 	sag := b.curvature * width * width / 8
 

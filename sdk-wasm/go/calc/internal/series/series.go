@@ -27,8 +27,8 @@ func (s Series) curvature() float64 {
 	return bound
 }
 
-// Size bounds the series on [-1, 1].
-func (s Series) Size() float64 {
+// size bounds the series on [-1, 1].
+func (s Series) size() float64 {
 	var size float64
 	for _, coefficient := range s {
 		size += math.Abs(coefficient)

@@ -7,6 +7,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // A Table has named rows of equally many finite numbers.
@@ -19,6 +20,9 @@ type Table struct {
 
 // Parse reads a header, and then rows of a name and numbers, separated by commas.
 func Parse(text string) (*Table, error) {
+	if !utf8.ValidString(text) {
+		return nil, errors.New("is not UTF-8; save it as CSV in that encoding")
+	}
 	text = strings.TrimPrefix(text, "\ufeff")
 
 	t := new(Table)
@@ -51,7 +55,7 @@ func Parse(text string) (*Table, error) {
 // may be numbered, as pandas does it.
 func checkHeader(cells []string) error {
 	if len(cells) < 2 {
-		return errors.New("has only one column; separate the name and the numbers with commas")
+		return errors.New("has only one column; separate the cells with commas, and use decimal points")
 	}
 
 	fromZero, fromOne := true, true

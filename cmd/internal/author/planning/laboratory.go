@@ -1,0 +1,170 @@
+package planning
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// relaxationsMax bounds how often the accuracies are loosened to find some that can be reached.
+const relaxationsMax = 64
+
+// A laboratory runs the searches for one Brain, and remembers their candidates and trials, because
+// later searches meet the same ones.
+type laboratory struct {
+	planner     planner
+	description *description
+
+	candidates map[string]*candidate
+	trials     map[trialKey]*trial
+	// relaxed has an error for each line whose own cannot be reached.
+	relaxed map[string]relaxation
+}
+
+type trialKey struct {
+	candidate *candidate
+	params    string
+}
+
+// A relaxation replaces the accuracy of the calls of Decrypt on one line.
+type relaxation struct {
+	asked, reached float64
+	// cause is a remark on what limits the accuracy.
+	cause string
+}
+
+// An inaccurateError ends a search in which no trial has passed.
+type inaccurateError struct{ closest *trial }
+
+// Error implements error.
+func (*inaccurateError) Error() string { return "no layout is accurate enough" }
+
+func newLaboratory(p planner, d *description) *laboratory {
+	return &laboratory{
+		planner: p, description: d, candidates: make(map[string]*candidate),
+		trials: make(map[trialKey]*trial), relaxed: make(map[string]relaxation),
+	}
+}
+
+func (lab *laboratory) sealed() bool { return lab.description.sealed() }
+
+// plan returns the candidate for a layout, with the accuracies that now apply.
+func (lab *laboratory) plan(ctx context.Context, variant int, l layout) (c *candidate, err error) {
+	key := fmt.Sprint(variant, l)
+	if c = lab.candidates[key]; c == nil {
+		if c, err = lab.planner.plan(ctx, lab.description, variant, l, false); err != nil {
+			return nil, err
+		}
+
+		// A search ends when all degrees are at their highest, so their number must not change.
+		if len(l.Degrees) > 0 && len(l.Degrees) != len(c.Series) {
+			return nil, errResponse
+		}
+		lab.candidates[key] = c
+	}
+
+	for i, o := range c.Outputs {
+		c.Outputs[i].Accuracy = max(o.Accuracy, lab.relaxed[o.Site].reached)
+	}
+	return c, nil
+}
+
+// price returns the trial with the first of some parameter sets that fits a candidate.
+func (lab *laboratory) price(c *candidate, sets []string) (t *trial, err error) {
+	for _, params := range sets {
+		key := trialKey{c, params}
+		if t = lab.trials[key]; t != nil {
+			return t, nil
+		}
+
+		if t, err = c.price(lab.description, params); !tooDeep(err) {
+			lab.trials[key] = t
+			break
+		}
+	}
+	return t, err
+}
+
+// find returns a trial that passes for each combination of public arguments. If the author's
+// accuracies cannot be reached, it loosens them until the same search succeeds, and names those in
+// a mistake. So the advice is known to work.
+func (lab *laboratory) find(ctx context.Context) ([]*trial, error) {
+	for range relaxationsMax {
+		trials, err := lab.searchAll(ctx)
+		inaccurate, ok := errors.AsType[*inaccurateError](err)
+		switch {
+		case ok:
+			lab.relax(inaccurate.closest)
+		case err != nil || len(lab.relaxed) == 0:
+			return trials, err
+		default:
+			return nil, lab.advice()
+		}
+	}
+	return nil, lab.advice()
+}
+
+func (lab *laboratory) searchAll(ctx context.Context) ([]*trial, error) {
+	sets := parameterSets()
+	trials := make([]*trial, lab.description.Variants)
+
+	// All share one parameter set, so the earlier ones are searched again when one needs a larger set.
+	for variant := 0; variant < len(trials); variant++ {
+		s := &search{laboratory: lab, variant: variant, sets: sets}
+		t, err := s.run(ctx)
+		if err != nil {
+			return nil, err
+		}
+
+		trials[variant] = t
+		larger := t.manifest.Params != sets[0]
+		sets = sets[slices.Index(sets, t.manifest.Params):]
+		if larger && variant > 0 {
+			variant = -1
+		}
+	}
+	return trials, nil
+}
+
+// relax accepts the error of a trial's worst output. The search has only worked on that one, so the
+// others may still improve.
+func (lab *laboratory) relax(t *trial) {
+	index, _ := t.excess()
+	o := t.Outputs[index]
+
+	r, known := lab.relaxed[o.Site]
+	if !known {
+		r.asked = o.Accuracy
+	}
+	r.reached, r.cause = roundUp(t.totalError(index)), t.cause(index)
+	lab.relaxed[o.Site] = r
+}
+
+func (lab *laboratory) advice() error {
+	var lines []string
+	for _, site := range slices.Sorted(maps.Keys(lab.relaxed)) {
+		r := lab.relaxed[site]
+		lines = append(lines, fmt.Sprintf("%s: the best accuracy here is %g, not %g; accept that, narrow "+
+			"the ranges of the inputs, or move work before Encrypt or after Decrypt%s", site, r.reached,
+			r.asked, r.cause))
+	}
+	return &MistakeError{strings.Join(lines, "\n")}
+}
+
+// cause names the series that adds most to an output's error, or a seal's rounding.
+func (t *trial) cause(index int) string {
+	o := t.Outputs[index]
+	if t.seal != nil && t.encryption[index] > o.fitError(true) {
+		return "; a seal rounds its answers, and more finely if you decrypt fewer numbers or narrow " +
+			"their range with Require"
+	}
+	if len(o.Errors) < 2 || slices.Max(o.Errors[1:]) == 0 {
+		return ""
+	}
+
+	blamed := slices.Index(o.Errors[1:], slices.Max(o.Errors[1:]))
+	return "; the hardest function to fit is at " + t.Series[blamed].Site
+}
