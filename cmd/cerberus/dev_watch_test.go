@@ -275,7 +275,7 @@ func TestDevSealsALiveCalcBrain(t *testing.T) {
 	w.run(exitOK, ask+" --attest=rerun", "intermediate  risk 15.6", "±")
 
 	w.edit("risk/main.go", `"hdl", 10,`, `"hdl", 0,`)
-	w.report(false, "main.go:25: the argument of Log", "keeps running")
+	w.report(false, "main.go:24: the argument of Log", "keeps running")
 
 	const public = `package main
 
