@@ -17,7 +17,6 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
@@ -44,8 +43,8 @@ type CheckOptions struct {
 	Progress func(string)
 	// LabelOptional runs a table that has only inputs and identifiers, instead of refusing it.
 	LabelOptional bool
-	// OnRow, if set, receives each row of Data with its answer, which is nil if it has none.
-	OnRow func(line int, request []byte, answer *hostcall.Answer)
+	// OnRow, if set, receives each row of Data with the outcome of its run.
+	OnRow func(line int, request []byte, s *Sample)
 	// OnPlan, if set, receives a summary for each combination of public arguments.
 	OnPlan func(Summary)
 	// Advise, if set, estimates the cost of checking a Plan's result.

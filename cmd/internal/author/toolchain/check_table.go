@@ -75,7 +75,7 @@ func (c *checker) runTable(ctx context.Context) error {
 			err = c.answerDocument(ctx, row.Request, s)
 		}
 		if c.options.OnRow != nil {
-			c.options.OnRow(row.Line, row.Request, s.Answer)
+			c.options.OnRow(row.Line, row.Request, s)
 		}
 		if s.LabelOpen {
 			t.Open++

@@ -14,7 +14,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
-	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
 // rowsFile is the table that every version must pass, if the directory has it.
@@ -79,7 +78,8 @@ func (v *version) check(ctx context.Context, cfg Config) (err error) {
 		}
 	}
 
-	options.OnRow = func(line int, request []byte, a *hostcall.Answer) {
+	options.OnRow = func(line int, request []byte, s *toolchain.Sample) {
+		a := s.Answer
 		row := fmt.Sprintf("%s:%d", rowsFile, line)
 		if !hasRows {
 			row = "example"
