@@ -18,7 +18,7 @@ type exactAnswer struct {
 	numbers map[string]float64
 }
 
-// labelOf returns the label of the band in which a value lies. A limit belongs to the band above it.
+// labelOf returns the label of the band with a value. A limit belongs to the band above it.
 func labelOf(value float64, limits []float64, labels ...string) string {
 	for i, limit := range limits {
 		if value < limit {

@@ -141,8 +141,8 @@ func roundingFormula() formula {
 	}
 }
 
-// TestFormulasKeepTheirStatedErrors builds Brains with package calc, and compares their answers with
-// those of independent programs: without encryption, and on a node that proves.
+// TestFormulasKeepTheirStatedErrors builds Brains with package calc, and compares their answers
+// with those of independent programs: without encryption, and on a node that proves.
 func TestFormulasKeepTheirStatedErrors(t *testing.T) {
 	slowtest.Only(t)
 	home := t.TempDir()

@@ -1,6 +1,7 @@
 // Command option prices a European call by Black and Scholes, Journal of Political Economy 81
 // (1973), 637-654, with the dividend yield of Merton, Bell Journal of Economics and Management
-// Science 4 (1973), 141-183. It has an optional field and a Map, and uses the request after Decrypt.
+// Science 4 (1973), 141-183. It has an optional field and a Map, and uses the request after
+// Decrypt.
 package main
 
 import (
