@@ -17,6 +17,8 @@ import (
 // more levels than the last has keeps no precision.
 func parameterSets() []string { return []string{"ckks-13", "ckks-14", "ckks-15"} }
 
+var errUnusedSecret = errors.New("the node does not use the secret table; use it, or remove it")
+
 // A trial is a candidate as a Brain of its own, with one parameter set.
 type trial struct {
 	*candidate
@@ -64,6 +66,12 @@ func (c *candidate) priceWith(d *description, params string) (*trial, error) {
 		m.Request[i].Public = false
 	}
 	model := alone.addTo(m, nil, d.sealed())
+	if d.sealed() && model == nil {
+		return nil, errUnusedSecret
+	}
+	if d.sealed() {
+		seal(m, abi.AnswerBitsMax)
+	}
 	if err := m.Check(); err != nil {
 		return nil, err
 	}
@@ -85,8 +93,8 @@ func (c *candidate) priceWith(d *description, params string) (*trial, error) {
 
 // judge finds the error that encryption adds. For a public Brain it is what a proof guarantees.
 //
-// The trial promises no tolerance, so the compiler sets no limit on the factors of products, and the
-// bound holds for every request within the ranges.
+// The trial promises no tolerance, so the compiler sets no limit on the factors of products, and
+// the bound holds for every request within the ranges.
 func (t *trial) judge(sealed bool) error {
 	options := t.compiler.OptionsFor(t.manifest, nil)
 	compiled, err := squeeze.CompileWith(t.program, t.model, encode.New(), options)

@@ -69,7 +69,9 @@ func Plan(ctx context.Context, sandbox *runtime.Runtime, sources Sources) (*Brai
 }
 
 // Texts adds the ranges and units of the code to the texts of an about.json, which may be nil.
-func (b *Brain) Texts(own *about.Section) (*about.Section, error) { return b.description.texts(own) }
+func (b *Brain) Texts(own *about.Section) (*about.Section, error) {
+	return b.description.texts(own)
+}
 
 func (p planner) planBrain(ctx context.Context, sources Sources) (*Brain, error) {
 	d, err := p.describe(ctx, sources.ReadTable)
@@ -129,7 +131,7 @@ func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial
 	first := trials[0]
 	c := &choices{
 		Choices: choicesVersion, Params: sets[0], ToleranceBits: first.toleranceBits,
-		Compiler: string(first.compiler.For(first.program)),
+		Compiler: string(first.compiler),
 	}
 	for _, t := range trials {
 		c.ToleranceBits = min(c.ToleranceBits, t.toleranceBits)
@@ -170,7 +172,11 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 		if err != nil {
 			return nil, err
 		}
-		if !t.passes() || chosen.ToleranceBits > t.toleranceBits {
+
+		// A public Brain must promise some precision, and a sealed one promises none.
+		bits := chosen.ToleranceBits
+		promised := bits >= min(1, t.toleranceBits) && bits <= t.toleranceBits
+		if !t.passes() || !promised {
 			return nil, errInaccurate
 		}
 		trials = append(trials, t)
@@ -208,8 +214,7 @@ func (p planner) assemble(
 	}
 	if d.sealed() {
 		t := trials[0]
-		m.Model.Sealed = &abi.Sealed{AnswerBits: chosen.AnswerBits}
-		m.CheckedBy = abi.CheckRerun
+		seal(m, chosen.AnswerBits)
 		b.Noise, b.outputs = t.seal.noise, t.Outputs
 		b.Notes = append(b.Notes, d.disclosures(t)...)
 	}

@@ -16,7 +16,8 @@ import (
 )
 
 // noiseMargin is the factor by which the stated noise exceeds that of one row with stand-ins. It
-// usually covers the real tables and a block too, so that the stated noise tells nothing about them.
+// usually covers the real tables and a block too, so that the stated noise tells nothing about
+// them.
 const noiseMargin = 4
 
 // A sealTrial is the Plan of a sealed trial. No proof covers it, so its error is the noise of an
@@ -26,6 +27,12 @@ type sealTrial struct {
 	answerBits int
 	// noise bounds the noise of each output.
 	noise map[string]float64
+}
+
+// seal marks a manifest as sealed. It promises no proven precision, since nobody proves a seal.
+func seal(m *abi.Manifest, answerBits int) {
+	m.Model.Sealed = &abi.Sealed{AnswerBits: answerBits}
+	m.CheckedBy = abi.CheckRerun
 }
 
 // judgeSeal judges a trial with the finest rounding that its answer has room for.
@@ -53,19 +60,20 @@ func (t *trial) judgeSeal(compiled *fhe.Compiled) error {
 
 // roundTo sets the bits of an answer, and finds the errors that clients will then state.
 func (t *trial) roundTo(answerBits int) error {
-	m, model := *t.manifest, *t.manifest.Model
-	m.Model, model.Sealed = &model, &abi.Sealed{AnswerBits: answerBits}
+	m := t.manifest
+	seal(m, answerBits)
 
-	plan, err := sealing.Brain{Manifest: &m, Program: t.program, Model: t.model}.Describe(t.seal.compiled)
+	sealed := sealing.Brain{Manifest: m, Program: t.program, Model: t.model}
+	plan, err := sealed.Describe(t.seal.compiled)
 	if err != nil {
 		return err
 	}
-	totals := stated.Sealed(&m, about.Analysis{Errors: t.seal.noise}, plan.Scheme)
+	totals := stated.Sealed(m, about.Analysis{Errors: t.seal.noise}, plan.Scheme)
 
 	t.seal.answerBits = answerBits
 	t.encryption = nil
 	for _, o := range t.Outputs {
-		t.encryption = append(t.encryption, totals[o.Name]*o.Unit-o.fitError(true))
+		t.encryption = append(t.encryption, float64(totals[o.Name]*o.Unit)-o.fitError(true))
 	}
 	return nil
 }
@@ -101,8 +109,9 @@ func (b *Brain) CheckSeal(module []byte) error {
 
 	for _, o := range b.outputs {
 		if total := totals[o.Name] * o.Unit; !(total <= o.Accuracy) {
-			return &MistakeError{fmt.Sprintf("%s: with the real tables and blocks, the accuracy here is %s, not %g; "+
-				"build with --no-blocks, or widen the tables' range", o.Site, roundedUp(total), o.Accuracy)}
+			return &MistakeError{fmt.Sprintf("%s: with the real tables and blocks, the accuracy here is "+
+				"%s, not %g; build with --no-blocks, or widen the tables' range", o.Site, roundedUp(total),
+				o.Accuracy)}
 		}
 	}
 	return nil

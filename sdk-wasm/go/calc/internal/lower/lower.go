@@ -35,7 +35,8 @@ type Result struct {
 	// InputBound is the bound of every input.
 	InputBound int
 	Outputs    []Output
-	Series     []Series
+	// Series has the line of each series.
+	Series []formula.Site
 }
 
 // An Output describes the register of a Decrypt.
@@ -49,12 +50,6 @@ type Output struct {
 	Errors []float64
 }
 
-// A Series is a fitted function of the Program.
-type Series struct {
-	Site   formula.Site
-	Degree int
-}
-
 type lowering struct {
 	Result
 
@@ -65,6 +60,8 @@ type lowering struct {
 	chains         []chain
 	forms          [][]form
 	products       map[[2]*register]*register
+	// secrets counts the secret constants so far.
+	secrets int
 	// node is the one that is being lowered, and gets the blame for a mistake.
 	node *formula.Node
 }
@@ -179,14 +176,14 @@ func (l *lowering) arithmetic(n *formula.Node) []form {
 	}
 
 	right := l.repeated(n.Operands[1], n.Length)
-	switch {
-	case n.Op == formula.Add:
+	switch n.Op {
+	case formula.Add:
 		return zip(left, right, form.add)
-	case n.Op == formula.Sub:
+	case formula.Sub:
 		return zip(left, right, form.sub)
-	case n.Op == formula.Div:
+	case formula.Div:
 		return zip(left, right, func(a, b form) form { return a.times(b.constant.reciprocal()) })
-	case n.Op == formula.Mul:
+	case formula.Mul:
 		return l.multiply(left, right)
 	default:
 		return l.extreme(left, right, n.Op)
