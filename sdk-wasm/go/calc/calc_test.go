@@ -161,8 +161,9 @@ func TestWorkIsShared(t *testing.T) {
 		x := Encrypt(b.Array("x", 2, -1, 1, ""))
 		near := x.Sub([]float64{0.1, 0.2}).Square().Sum()
 		far := x.Sub([]float64{3, 4}).Square().Sum()
-		curve := near.Add(far).Div(9).Exp().Neg().Exp().Clamp(0.01, 0.2)
-		b.Answer("sum", Join(curve, curve.Mul(2)).Decrypt(1).Sum(), "")
+		sum := near.Add(far)
+		curve := sum.Div(9).Exp().Neg().Exp().Clamp(0.01, 0.2)
+		b.Answer("sum", Join(curve, curve.Mul(2), sum.Sub(curve)).Decrypt(1).Sum(), "")
 	}, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -148,8 +148,8 @@ func (lab *laboratory) advice() error {
 	for _, site := range slices.Sorted(maps.Keys(lab.relaxed)) {
 		r := lab.relaxed[site]
 		lines = append(lines, fmt.Sprintf("%s: the best accuracy here is %g, not %g; accept that, narrow "+
-			"the ranges of the inputs, or move work before Encrypt or after Decrypt%s", site, r.reached,
-			r.asked, r.cause))
+			"the ranges of the inputs or with Require, or move work before Encrypt or after Decrypt%s", site,
+			r.reached, r.asked, r.cause))
 	}
 	return &MistakeError{strings.Join(lines, "\n")}
 }

@@ -17,8 +17,8 @@ const cellSteps = 2
 type chain struct {
 	// base is that earlier node, or the node itself if there is none.
 	base *formula.Node
-	// curved reports that the function is not a polynomial.
-	curved bool
+	// curved reports that the function is not a polynomial, and bent that it is not even a line.
+	curved, bent bool
 }
 
 // An enclosure encloses a function's values on an interval.
@@ -37,7 +37,7 @@ func extendChain(n *formula.Node, chains []chain) chain {
 		return chain{base: n}
 	}
 
-	extended := chain{curved: !isPolynomial(n)}
+	extended := chain{curved: !isPolynomial(n), bent: !isLinear(n)}
 	for _, operand := range n.Operands {
 		if operand.IsScalarConstant() {
 			continue
@@ -49,6 +49,7 @@ func extendChain(n *formula.Node, chains []chain) chain {
 		}
 		extended.base = earlier.base
 		extended.curved = extended.curved || earlier.curved
+		extended.bent = extended.bent || earlier.bent
 	}
 	return extended
 }
@@ -60,11 +61,16 @@ func isPolynomial(n *formula.Node) bool {
 	return n.Op == formula.Add || n.Op == formula.Sub || n.Op == formula.Mul || n.Op == formula.Square
 }
 
-// isCurve reports whether a node is computed by a series. The linear end of a chain is left out, so
-// that values which differ only there share their series.
+func isLinear(n *formula.Node) bool {
+	byConstant := slices.ContainsFunc(n.Operands, (*formula.Node).IsScalarConstant)
+	return n.Op == formula.Add || n.Op == formula.Sub || isPolynomial(n) && byConstant
+}
+
+// isCurve reports whether a node is computed by a series. A multiple of a curve, or its sum with a
+// line, is left out, so that values which differ only in that way share their series.
 func (l *lowering) isCurve(n *formula.Node) bool {
-	linear := isPolynomial(n) && slices.ContainsFunc(n.Operands, (*formula.Node).IsScalarConstant)
-	return l.chains[n.ID].curved && !linear
+	straight := func(operand *formula.Node) bool { return !l.chains[operand.ID].bent }
+	return l.chains[n.ID].curved && (!isLinear(n) || !slices.ContainsFunc(n.Operands, straight))
 }
 
 // curve returns a node as a function of its chain's base.
