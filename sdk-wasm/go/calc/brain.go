@@ -34,6 +34,7 @@ type Brain struct {
 // The function runs several times, during the build and on each client. It must declare the same
 // every time, except that it may compute differently for each value of a [Brain.Public] field.
 func Serve(define func(*Brain)) {
+	guest.ReserveHeap(guest.Stored())
 	brain.Serve(guest.Module{Trace: tracer(define), Stored: guest.Stored})
 }
 
