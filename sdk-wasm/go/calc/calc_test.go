@@ -373,6 +373,23 @@ func TestUncheckedRangeOfAMapCountsAsSampled(t *testing.T) {
 	}
 }
 
+func TestLargeOffsetCostsLittle(t *testing.T) {
+	p, err := plan(func(b *Brain) {
+		describe(b)
+		elapsed := Encrypt(b.Number("time", 1e8, 1e8+1, "")).Sub(1e8)
+		b.Answer("y", elapsed.Square().Decrypt(1), "")
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	answer, errs, _ := p.ask(t, Request{"time": 1e8 + 0.5}, 0)
+	got, stated := answer.Numbers["y"], errs.Numbers["y"]
+	if math.Abs(got-0.25) > stated || stated > 0.01 {
+		t.Errorf("got %v ± %v, want 0.25", got, stated)
+	}
+}
+
 func FuzzTable(f *testing.F) {
 	for text, want := range map[string]string{
 		"\ufeffname,x\r\n\"a, \"\"b\"\"\", 1e-3\r\n\r\n": "",

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -44,6 +45,8 @@ type field struct {
 	Min  *float64 `json:"min"`
 	Max  *float64 `json:"max"`
 	Unit string   `json:"unit"`
+	// Default describes the value of an optional field that a request omits.
+	Default string `json:"default"`
 }
 
 type number struct {
@@ -144,7 +147,7 @@ func (d *description) texts(own *about.Section) (*about.Section, error) {
 
 	for _, tag := range slices.Sorted(maps.Keys(section.Languages)) {
 		text := section.Languages[tag]
-		if err := d.addInputs(&text); err != nil {
+		if err := d.addInputs(&text, tag == "en"); err != nil {
 			return nil, err
 		}
 		d.addUnits(&text)
@@ -153,7 +156,7 @@ func (d *description) texts(own *about.Section) (*about.Section, error) {
 	return section, nil
 }
 
-func (d *description) addInputs(text *about.Text) error {
+func (d *description) addInputs(text *about.Text, english bool) error {
 	if text.Inputs == nil {
 		text.Inputs = make(map[string]about.Input)
 	}
@@ -164,13 +167,11 @@ func (d *description) addInputs(text *about.Text) error {
 			return fmt.Errorf("%w; remove min, max, advisory and missing of %q from about.json",
 				errRangeInAbout, f.Name)
 		}
-		if f.Min == nil {
-			continue
-		}
 
 		input.Min, input.Max = f.Min, f.Max
-		if input.Unit == "" {
-			input.Unit = f.Unit
+		input.Unit = cmp.Or(input.Unit, f.Unit)
+		if f.Default != "" && english {
+			input.Help = cmp.Or(input.Help, "Optional; the default is "+f.Default+".")
 		}
 		text.Inputs[f.Name] = input
 	}

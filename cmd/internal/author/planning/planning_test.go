@@ -321,6 +321,22 @@ func TestTextsTakeRangesFromTheCode(t *testing.T) {
 	}
 }
 
+func TestTextsNameADefault(t *testing.T) {
+	b, err := nativePlanner(func(b *calc.Brain) {
+		rate := b.Category("plan", "basic", "full").Pick(1, 2)
+		b.Default("plan", "full")
+		b.Answer("y", calc.Encrypt(rate).Decrypt(0.1), "")
+	}).planBrain(t.Context(), Sources{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	texts, err := b.Texts(nil)
+	if err != nil || texts.Languages["en"].Inputs["plan"].Help != "Optional; the default is full." {
+		t.Errorf("got %+v, %v", texts, err)
+	}
+}
+
 // The planner is the author's code, so its responses are hostile input.
 func FuzzResponse(f *testing.F) {
 	p := logistic(0.05)

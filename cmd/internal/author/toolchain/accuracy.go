@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // checkAccuracy warns of each output that rounded constants and fitted series move by more than
@@ -144,7 +145,8 @@ func (a *accuracy) warnings(ctx context.Context) (list []string, _ error) {
 		})
 		allowed := math.Ldexp(float64(o.Bound), -cmp.Or(a.manifest.ToleranceBits, abi.AnswerBitsMin))
 		allowed += float64(o.ErrorPPM) / 1e6 * float64(o.Bound)
-		if worst.total(o.Name) <= allowed {
+		if total := worst.total(o.Name); total <= allowed {
+			list = append(list, a.understated(o, total)...)
 			continue
 		}
 
@@ -161,6 +163,18 @@ func (a *accuracy) warnings(ctx context.Context) (list []string, _ error) {
 			strings.Join(causes, "; also, ")))
 	}
 	return list, nil
+}
+
+// understated warns of an error that is within the tolerance, but beyond what the manifest
+// declares. Clients would state it as a bound against the exact formula.
+func (a *accuracy) understated(o abi.Output, measured float64) []string {
+	ppm := math.Ceil(measured / float64(o.Bound) * 1e6)
+	if !stated.AgainstFormula(a.manifest) || ppm <= float64(max(o.ErrorPPM, 1)) {
+		return nil
+	}
+
+	return []string{fmt.Sprintf("output %q can be off by %.3g, so its answers would understate their "+
+		"error; raise its error_ppm from %d to at least %.0f", o.Name, measured, o.ErrorPPM, ppm)}
 }
 
 // blameConstant names the constant that moves an output most in the worst trial, and the

@@ -158,3 +158,19 @@ func TestUncheckedConstantsAreNoted(t *testing.T) {
 		t.Error(b.Warnings)
 	}
 }
+
+func TestBuildWarnsOfAnUnderstatedError(t *testing.T) {
+	// The root is off by 0.424, which a tolerance of one bit allows.
+	for ppm, warns := range map[string]bool{"10": true, "30000": false} {
+		dir := createFrom(t, toolchain.C, map[string]string{
+			toolchain.ManifestFile: "rounding/manifest.json", "main.c": "rounding/c/main.c",
+		})
+		rewrite(t, dir, toolchain.ManifestFile, `"tolerance_bits": 8`, `"tolerance_bits": 1`)
+		rewrite(t, dir, toolchain.ManifestFile, `"name": "root",`, `"name": "root", "error_ppm": `+ppm+`,`)
+
+		warnings := fmt.Sprint(build(t, dir).Warnings)
+		if strings.Contains(warnings, `"root" can be off by 0.424, so its answers would`) != warns {
+			t.Errorf("with error_ppm %s: %s", ppm, warnings)
+		}
+	}
+}

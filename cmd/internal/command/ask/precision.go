@@ -71,6 +71,9 @@ func formulaLine(r *client.Result) string {
 	if len(p.Numbers) > 0 && p.Formula != client.FormulaSpotChecked {
 		text = "the stated error covers the difference from the exact formula"
 	}
+	if p.Formula == client.FormulaSampled {
+		text += " at the sampled points"
+	}
 
 	switch r.Attestation.State {
 	case client.AttestationVerified:
@@ -81,12 +84,14 @@ func formulaLine(r *client.Result) string {
 	}
 
 	switch {
+	case p.Label == client.LabelSettled && p.Formula == client.FormulaSampled:
+		text += ", where the label is the same"
 	case p.Label == client.LabelSettled && p.Sampled:
 		text += "; the label is the same at the points that were tried"
 	case p.Label == client.LabelSettled:
 		text += "; that settles the label"
 	case p.LabelNotice() != "":
-		text += "; " + p.LabelNotice()
+		text += "\n  warning: " + p.LabelNotice()
 	}
 	return "  " + text + "\n" + spotCheckLine(p)
 }

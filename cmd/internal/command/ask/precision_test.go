@@ -58,16 +58,16 @@ func TestPrecisionLine(t *testing.T) {
 			client.AttestationNone, &client.Precision{
 				Scores: 1, Label: client.LabelOpen, Borderline: true, Formula: client.FormulaBounded,
 			},
-			"  if the node was honest, each score is within 1 of the exact formula; the label is open: " +
-				"the exact formula may give another one\n",
+			"  if the node was honest, each score is within 1 of the exact formula\n" +
+				"  warning: the label is open: the exact formula may give another one\n",
 		},
 		{
 			client.AttestationRerun, &client.Precision{
 				Scores: 1, Numbers: map[string]float64{"y": 2}, Label: client.LabelSettled, Sampled: true,
 				Formula: client.FormulaSampled,
 			},
-			"  the stated error covers the difference from the exact formula; the label is the same at " +
-				"the points that were tried\n",
+			"  the stated error covers the difference from the exact formula at the sampled points, " +
+				"where the label is the same\n",
 		},
 		{
 			client.AttestationRerun, &client.Precision{

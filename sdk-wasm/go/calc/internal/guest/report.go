@@ -65,7 +65,24 @@ func describeField(field *formula.Field) string {
 		"min", low,
 		"max", high,
 		"unit", quote(field.Unit),
+		"default", quote(defaultText(field)),
 	)
+}
+
+// defaultText returns a field's default for people, or "" if it has none.
+func defaultText(field *formula.Field) string {
+	switch {
+	case field.Fallback == nil:
+		return ""
+	case field.Type == formula.EnumField:
+		return field.Values[slices.Index(field.Fallback, 1)]
+	case field.Type == formula.BooleanField:
+		return strconv.FormatBool(field.Fallback[0] == 1)
+	case field.Type == formula.NumberField:
+		return strconv.FormatFloat(field.Fallback[0], 'f', -1, 64)
+	default:
+		return "an array of the author's"
+	}
 }
 
 func describeTable(t *formula.Table) string {

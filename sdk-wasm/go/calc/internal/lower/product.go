@@ -29,9 +29,10 @@ func isConstant(forms []form) bool {
 	return !slices.ContainsFunc(forms, func(f form) bool { return len(f.terms) > 0 })
 }
 
-// withBulk raises the bulk of the product of a and b to cover the rounding in both.
+// withBulk raises the bulk of the product of a and b to cover the rounding in each, which the other
+// one multiplies.
 func (f form) withBulk(a, b form) form {
-	f.bulk = max(f.bulk, a.bulk*b.bulk)
+	f.bulk = max(f.bulk, a.bulk*b.reach().Magnitude(), b.bulk*a.reach().Magnitude())
 	return f
 }
 
