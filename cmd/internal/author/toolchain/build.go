@@ -61,6 +61,9 @@ type BuildOptions struct {
 	// Compiler is the command of a process that compiles the module, as in the sandbox's
 	// configuration; nil means in this process.
 	Compiler []string
+	// CodeCache, if not empty, is a private directory for the module's machine code, so that a [Check]
+	// with the same directory need not compile it again.
+	CodeCache string
 	// Faces, if not nil, are those of a sealed Brain whose Plans the caller has just compiled. Build
 	// then compiles none, and [Built] has no Programs.
 	Faces []*face.Face
@@ -250,6 +253,10 @@ func (b *Built) write(name string, module []byte, read *brainsrc.Brain) error {
 		return fmt.Errorf("write module: %w", err)
 	}
 	return nil
+}
+
+func (o BuildOptions) newSandbox(ctx context.Context) (*runtime.Runtime, error) {
+	return runtime.New(ctx, runtime.Config{Compiler: o.Compiler, CacheDir: o.CodeCache})
 }
 
 // outputName returns the path of the module without its extension.

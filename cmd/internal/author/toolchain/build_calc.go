@@ -17,7 +17,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
-	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
@@ -68,7 +67,7 @@ func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
 	}
 
 	// The Brain differs from its planner only in data, so one sandbox compiles the code once for both.
-	if o.sandbox, err = runtime.New(ctx, runtime.Config{Compiler: o.Compiler}); err != nil {
+	if o.sandbox, err = o.newSandbox(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, o.sandbox.Close(context.WithoutCancel(ctx))) }()

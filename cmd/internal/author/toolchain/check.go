@@ -40,7 +40,9 @@ type CheckOptions struct {
 	Tolerance *float64
 	// Compiler and Progress are as in [BuildOptions].
 	Compiler []string
-	Progress func(string)
+	// CodeCache is that of the [BuildOptions], or empty.
+	CodeCache string
+	Progress  func(string)
 	// LabelOptional runs a table that has only inputs and identifiers, instead of refusing it.
 	LabelOptional bool
 	// OnRow, if set, receives each row of Data with the outcome of its run.
@@ -192,6 +194,7 @@ func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
 	c.programs = make(map[string]*plainProgram)
 	c.sandbox, err = runtime.New(ctx, runtime.Config{
 		Compiler: o.Compiler, Observe: func(r runtime.Report) { c.last = r }, RunTimeout: checkTimeout,
+		CacheDir: o.CodeCache,
 	})
 	if err != nil {
 		return nil, err

@@ -37,7 +37,7 @@ func record(
 ) (file []byte, first *fhe.Program, programs []BuiltProgram, err error) {
 	sandbox := o.sandbox
 	if sandbox == nil && code.known == nil {
-		if sandbox, err = runtime.New(ctx, runtime.Config{Compiler: o.Compiler}); err != nil {
+		if sandbox, err = o.newSandbox(ctx); err != nil {
 			return nil, nil, nil, err
 		}
 		defer func() { err = errors.Join(err, sandbox.Close(context.WithoutCancel(ctx))) }()

@@ -46,9 +46,14 @@ func (v *version) build(ctx context.Context, cfg Config) error {
 		return fmt.Errorf("%s is gone; it will be built when it is back", cfg.Dir)
 	}
 
+	// Only the check that follows this build can use its machine code.
+	if err := os.RemoveAll(codeCache(cfg)); err != nil {
+		return err
+	}
+
 	built, err := toolchain.Build(ctx, toolchain.BuildOptions{
 		Dir: cfg.Dir, Out: filepath.Join(cfg.Scratch, "watched.wasm"), Compiler: cfg.Compiler,
-		CargoTarget: filepath.Join(cfg.Scratch, "target"),
+		CargoTarget: filepath.Join(cfg.Scratch, "target"), CodeCache: codeCache(cfg),
 	})
 	if err != nil {
 		return err
@@ -61,11 +66,13 @@ func (v *version) build(ctx context.Context, cfg Config) error {
 	return nil
 }
 
+func codeCache(cfg Config) string { return filepath.Join(cfg.Scratch, "code") }
+
 // check runs the checks of a node, and the directory's rows or else the Brain's examples.
 func (v *version) check(ctx context.Context, cfg Config) (err error) {
 	r := &v.report
 	options := toolchain.CheckOptions{
-		Module: v.file, Compiler: cfg.Compiler,
+		Module: v.file, Compiler: cfg.Compiler, CodeCache: codeCache(cfg),
 		Data: filepath.Join(cfg.Dir, rowsFile), LabelOptional: true,
 		OnPlan: func(s toolchain.Summary) { r.Plans = append(r.Plans, s) },
 	}
