@@ -54,7 +54,8 @@ func (lab *laboratory) sealed() bool { return lab.description.sealed() }
 // plan returns the candidate for a layout, with the accuracies that now apply.
 func (lab *laboratory) plan(ctx context.Context, variant int, l layout) (c *candidate, err error) {
 	key := fmt.Sprint(variant, l)
-	if c = lab.candidates[key]; c == nil {
+	c = lab.candidates[key]
+	if c == nil {
 		if c, err = lab.planner.plan(ctx, lab.description, variant, l, false); err != nil {
 			return nil, err
 		}
@@ -76,8 +77,8 @@ func (lab *laboratory) plan(ctx context.Context, variant int, l layout) (c *cand
 func (lab *laboratory) price(c *candidate, sets []string) (t *trial, err error) {
 	for _, params := range sets {
 		key := trialKey{c, params}
-		if t = lab.trials[key]; t != nil {
-			return t, nil
+		if known := lab.trials[key]; known != nil {
+			return known, nil
 		}
 
 		if t, err = c.price(lab.description, params); !tooDeep(err) {

@@ -370,7 +370,8 @@ func FuzzResponse(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if raised := c.raisedDegrees(d.sealed()); raised != nil && slices.Max(raised) > abi.PolyDegreeMax {
+		raised := c.raisedDegrees(d.sealed())
+		if raised != nil && slices.Max(raised) > abi.PolyDegreeMax {
 			t.Errorf("%v is raised too far", c.layout)
 		}
 		if trial, err := c.price(d, "ckks-13"); err == nil && trial.program == nil {

@@ -166,7 +166,8 @@ func TestBuildWarnsOfAnUnderstatedError(t *testing.T) {
 			toolchain.ManifestFile: "rounding/manifest.json", "main.c": "rounding/c/main.c",
 		})
 		rewrite(t, dir, toolchain.ManifestFile, `"tolerance_bits": 8`, `"tolerance_bits": 1`)
-		rewrite(t, dir, toolchain.ManifestFile, `"name": "root",`, `"name": "root", "error_ppm": `+ppm+`,`)
+		const output = `"name": "root",`
+		rewrite(t, dir, toolchain.ManifestFile, output, output+`"error_ppm": `+ppm+`,`)
 
 		warnings := fmt.Sprint(build(t, dir).Warnings)
 		if strings.Contains(warnings, `"root" can be off by 0.424, so its answers would`) != warns {

@@ -25,8 +25,8 @@ import (
 // tableBytesMax bounds a table's file, which must fit into a request to the planner.
 const tableBytesMax = abi.RequestBytesMax
 
-// mayPlanItself reports whether a directory may be a Brain of package calc: it imports that package,
-// or it has Go code and no manifest.
+// mayPlanItself reports whether a directory may be a Brain of package calc: it imports that
+// package, or it has Go code and no manifest.
 func mayPlanItself(o BuildOptions) bool {
 	if o.Module != "" || o.Manifest != "" || isFile(filepath.Join(o.Dir, RecipeFile)) {
 		return false
