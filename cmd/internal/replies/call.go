@@ -17,10 +17,20 @@ type Request struct {
 	Rows, RowBytes int
 	// Price is that of one row.
 	Price uint64
+	// Pin is nil if the results of any version of the model will do.
+	Pin *Pin
 
 	// OnLoss receives the rows that may have been paid for in vain, and the price of each. It can be
 	// called after [Cache.Do] has returned.
 	OnLoss func(rows int, price uint64, cause string)
+}
+
+// A Pin restricts a call to the results of one version of its model.
+type Pin struct {
+	// Version names the entry that the call uses if another version holds its key.
+	Version string
+	// Accepts reports whether a stored result is of that version.
+	Accepts func(result []byte) bool
 }
 
 // An AskFunc pays for the rows with some indices. It returns the final result of each, or nil if a
@@ -33,21 +43,22 @@ type AskFunc func(open []int) [][]byte
 // If the shared store fails after ask, the results are withheld, and stored in the background.
 func (c *Cache) Do(ctx context.Context, r Request, ask AskFunc) ([][]byte, error) {
 	local := c.newClaim(r, c.memory)
-	lock, err := c.lock(ctx, local.name)
+	name := local.name
+	lock, err := c.lock(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 
-	k := &call{Cache: c, local: local, keyLock: lock, askFunc: ask}
+	k := &call{Cache: c, name: name, local: local, keyLock: lock, askFunc: ask}
 	defer func() {
 		k.askFunc = nil // A background write must not retain the rows.
 		if !k.detached {
-			c.unlock(local.name, lock)
+			c.unlock(name, lock)
 		}
 	}()
 
 	// A key that has fallen back to memory stays there, so that it keeps its answer.
-	known, _, _ := c.memory.Load(ctx, local.name)
+	known, _, _ := c.memory.Load(ctx, name)
 	if c.config.Shared == nil || known != nil {
 		return k.runLocal(ctx)
 	}
@@ -58,6 +69,8 @@ func (c *Cache) Do(ctx context.Context, r Request, ask AskFunc) ([][]byte, error
 type call struct {
 	*Cache
 
+	// name is that of the lock. A claim can move to another name.
+	name    Name
 	local   *claim
 	keyLock *keyLock
 	askFunc AskFunc
@@ -167,7 +180,7 @@ func (k *call) postpone(
 	k.detached = true
 	go func() {
 		defer k.held.Release(size)
-		defer k.unlock(shared.name, k.keyLock)
+		defer k.unlock(k.name, k.keyLock)
 		if k.persist(shared, results) != nil {
 			shared.discard(results)
 		}
@@ -201,7 +214,7 @@ func (k *call) ask(c *claim) [][]byte {
 
 	ctx, cancel := context.WithCancel(k.background)
 	defer cancel()
-	go c.renew(ctx)
+	go c.renew(ctx, c.name)
 
 	results := make([][]byte, c.Rows)
 	for i, result := range k.askFunc(open) {

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -36,6 +37,8 @@ type claim struct {
 
 	// rows are the results that the store is known to have had.
 	rows []row
+	// moved is set once name is that of the pinned version's own entry.
+	moved bool
 	// written is set once the store may have received the claim.
 	written bool
 	// lostRows and lostPrice describe the expired claim that this one replaces.
@@ -68,10 +71,36 @@ func (c *claim) load(ctx context.Context) (e *entry, old []byte, leased bool, _ 
 	if err != nil {
 		return nil, nil, false, err
 	}
-	if e.Digest != c.Digest || len(e.rows) != c.Rows {
+
+	otherRequest := e.Digest != c.Digest || len(e.rows) != c.Rows
+	if c.Pin != nil && !c.moved {
+		// Another version may read other inputs, so another request need not be the caller's mistake.
+		// Only a result tells which version has the key.
+		undecided := otherRequest && e.openRows() == len(e.rows)
+		if undecided && leased && !c.written {
+			return nil, nil, false, errClaimed
+		}
+		if undecided || slices.ContainsFunc(e.rows, c.isOfOtherVersion) {
+			c.moveToOwnEntry()
+			return c.load(ctx)
+		}
+	}
+
+	if otherRequest {
 		return nil, nil, false, ErrReused
 	}
 	return e, value[:prefixBytes], leased, nil
+}
+
+func (c *claim) isOfOtherVersion(r row) bool { return r.writer != 0 && !c.Pin.Accepts(r.result) }
+
+// moveToOwnEntry leaves the key's common entry to another version. Stored results never change, so
+// each retry at a replica with the same pin moves too.
+func (c *claim) moveToOwnEntry() {
+	own := c.Request
+	own.Model += "@" + c.Pin.Version
+	c.name = c.keys.name(own)
+	c.moved = true
 }
 
 // swap writes an entry. It deletes one without a claim or a result, so that its key is free again.
@@ -150,10 +179,10 @@ func (c *claim) reportExpired() {
 
 // renew keeps the lease running until ctx ends. It does so even if the claim has been replaced,
 // because its results are still worth waiting for.
-func (c *claim) renew(ctx context.Context) {
+func (c *claim) renew(ctx context.Context, name Name) {
 	for sleep(ctx, renewInterval) {
 		// After a failure, the next round tries again.
-		_ = retry(ctx, leaseTime, func(ctx context.Context) error { return c.store.Renew(ctx, c.name) })
+		_ = retry(ctx, leaseTime, func(ctx context.Context) error { return c.store.Renew(ctx, name) })
 	}
 }
 

@@ -11,6 +11,9 @@
 //   - A call that replaces an expired claim reports the open rows as lost before it pays. Each
 //     payment after the first is thus preceded by a report, however many processes die in a row.
 //
+// A call with a [Pin] shares the key's entry too, unless that has a result of another version. It
+// then uses a second entry, which belongs to its version and follows the same rules.
+//
 // The commands to a shared store and their sizes depend on the numbers of rows that were asked and
 // finished, and never on the results.
 package replies

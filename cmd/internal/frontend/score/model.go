@@ -28,6 +28,8 @@ type model struct {
 	// ref names the version. brain only reads rows, because the gateway may have replaced it.
 	ref   string
 	brain *client.Brain
+	// pinned reports that the user has named the version by its digest.
+	pinned bool
 
 	onEvent   func(client.Event)
 	refreshes chan refreshRequest
@@ -58,7 +60,7 @@ func (s *Server) names() []string {
 
 // open pins a model, prepares its keys, and runs its first checks.
 func (s *Server) open(ctx context.Context, ref string) (*model, error) {
-	name, _, _ := strings.Cut(ref, "@")
+	name, _, pinned := strings.Cut(ref, "@")
 	if slices.ContainsFunc(s.models, func(m *model) bool { return m.Name == name }) {
 		return nil, fmt.Errorf("%w: %s is named twice; start a server for each version", client.ErrUsage,
 			name)
@@ -78,7 +80,7 @@ func (s *Server) open(ctx context.Context, ref string) (*model, error) {
 
 	m := &model{
 		ref: name + "@" + b.Module().String(), brain: b, price: b.Price(),
-		refreshes: make(chan refreshRequest),
+		pinned: pinned, refreshes: make(chan refreshRequest),
 	}
 	m.Description, err = g.Describe(ctx, gateway.DescribeRequest{Name: m.ref})
 	if err != nil {

@@ -1,6 +1,7 @@
 package score
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -22,6 +23,8 @@ import (
 
 const (
 	keyHeader = "Idempotency-Key"
+	// replayedHeader marks a response with a result that an earlier call has stored.
+	replayedHeader = "Idempotent-Replayed"
 	// keyReused is the code for a key that belongs to another request.
 	keyReused = "key_reused"
 )
@@ -89,23 +92,25 @@ func requestDigest(why bool, rows []client.Row) [sha256.Size]byte {
 }
 
 // answerOnce is [Server.answer] for a call with a key. It asks only about the rows without a stored
-// result, and returns no final result that is not stored.
+// result, and returns no final result that is not stored. It also reports whether another call has
+// stored any of the results.
 func (s *Server) answerOnce(
 	ctx context.Context, c call, digest [sha256.Size]byte, rows []client.Row,
-) ([]*scorev1.Result, error) {
+) (_ []*scorev1.Result, replayed bool, _ error) {
 	m := c.model
 	codec := resultCodec{m, m.resultBytes(c.why), s.config.Replies.Shared != nil}
 	terms, _ := m.terms()
 	price, _ := typed.ParseAmount(terms) // The client has checked it.
 	request := replies.Request{
 		Cluster: m.brain.Cluster(), Model: m.Name, Key: c.key, Digest: digest,
-		Rows: len(rows), RowBytes: codec.limit, Price: uint64(price),
+		Rows: len(rows), RowBytes: codec.limit, Price: uint64(price), Pin: m.pin(),
 		OnLoss: func(rows int, price uint64, cause string) {
 			s.reportLoss(m, int64(rows), typed.Amount(price)*typed.Amount(rows), cause)
 		},
 	}
 
 	results := make([]*scorev1.Result, len(rows))
+	own := make([][]byte, len(rows))
 	var askErr error
 	stored, err := s.replies.Do(ctx, request, func(open []int) [][]byte {
 		var fresh []*scorev1.Result
@@ -117,6 +122,7 @@ func (s *Server) answerOnce(
 				results[i] = fresh[k]
 			} else {
 				encoded[k] = codec.encode(fresh[k], rows[i].Request)
+				own[i] = encoded[k]
 			}
 		}
 		return encoded
@@ -125,23 +131,24 @@ func (s *Server) answerOnce(
 	for i := 0; i < len(stored) && err == nil; i++ {
 		if stored[i] != nil {
 			results[i], err = codec.decode(stored[i], rows[i].Request)
+			replayed = replayed || !bytes.Equal(stored[i], own[i])
 		}
 	}
 	if err != nil {
-		return nil, s.repliesError(m, err)
+		return nil, false, s.repliesError(m, err)
 	}
 
 	// The callers of such a server show its results, which can expose a CKKS key.
 	isCKKS := func(r *scorev1.Result) bool { return r.GetProtocol() == client.ProtocolCKKS }
 	if s.config.Gateway.OnlyGarbles() && slices.ContainsFunc(results, isCKKS) {
-		return nil, withCode(keyReused, errorf(connect.CodeInvalidArgument, "a replica without "+
+		return nil, false, withCode(keyReused, errorf(connect.CodeInvalidArgument, "a replica without "+
 			"--garbled=always has answered this %s with CKKS; use a new one", keyHeader))
 	}
 
 	if !slices.ContainsFunc(results, isRetryable) { // Another replica may have supplied the rest.
-		return results, nil
+		return results, replayed, nil
 	}
-	return results, askErr
+	return results, replayed, askErr
 }
 
 // repliesError gives an error of the cache its status, and logs it unless the caller has caused it.

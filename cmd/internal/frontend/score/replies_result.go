@@ -85,6 +85,11 @@ type resultCodec struct {
 
 // encode may change r. It first omits the parts that decode can derive from the request.
 func (c resultCodec) encode(r *scorev1.Result, request []byte) []byte {
+	// A pinned server must recognise the refusals of other versions too.
+	if !isAnswer(r) {
+		r.Module = c.model.Module
+	}
+
 	if proto.Size(r) > c.limit && isAnswer(r) {
 		derived := c.model.brain.Notices(request)
 		others := slices.DeleteFunc(slices.Clone(r.GetNotices()), func(notice string) bool {
@@ -97,10 +102,12 @@ func (c resultCodec) encode(r *scorev1.Result, request []byte) []byte {
 	fits := !c.bounded || truncate(r, c.limit)
 	encoded, err := proto.Marshal(r)
 	if err != nil || !fits {
-		encoded, _ = proto.Marshal(&scorev1.Result{Price: r.GetPrice(), Error: &scorev1.RowError{
+		tooLarge := &scorev1.RowError{
 			Code:    "reply_too_large",
 			Message: "the answer cannot be stored; the model's manifest must declare answer.numbers",
-		}})
+		}
+		encoded, _ = proto.Marshal(
+			&scorev1.Result{Price: r.GetPrice(), Module: c.model.Module, Error: tooLarge})
 	}
 	return encoded
 }
@@ -139,6 +146,9 @@ func (c resultCodec) decode(encoded, request []byte) (*scorev1.Result, error) {
 	if proto.Unmarshal(encoded, r) != nil {
 		return nil, replies.ErrInvalid
 	}
+	if !isAnswer(r) {
+		r.Module = ""
+	}
 
 	if slices.Index(r.GetNotices(), omittedNotice) == 0 && r.GetModule() == c.model.Module {
 		r.Notices = append(c.model.brain.Notices(request), r.GetNotices()[1:]...)
@@ -147,4 +157,21 @@ func (c resultCodec) decode(encoded, request []byte) (*scorev1.Result, error) {
 		}
 	}
 	return r, nil
+}
+
+// pin returns the restriction of stored results to the model's version, or nil for a plain name.
+func (m *model) pin() *replies.Pin {
+	if !m.pinned {
+		return nil
+	}
+
+	return &replies.Pin{Version: m.Module, Accepts: func(encoded []byte) bool {
+		r := new(scorev1.Result)
+		if proto.Unmarshal(encoded, r) != nil {
+			return true // Decoding reports the damage.
+		}
+
+		// Earlier releases stored a refusal without its module.
+		return r.GetModule() == m.Module || r.GetModule() == ""
+	}}
 }

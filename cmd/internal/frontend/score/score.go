@@ -121,11 +121,13 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 		rows[i].Notices = nil
 	}
 
-	answers, err := s.detach(ctx, len(rows), func() ([]*scorev1.Result, error) {
+	replayed := false
+	answers, err := s.detach(ctx, len(rows), func() (answers []*scorev1.Result, err error) {
 		if c.key == "" {
 			return s.answer(ctx, c, pick(rows, valid))
 		}
-		return s.answerOnce(ctx, c, requestDigest(c.why, rows), pick(rows, valid))
+		answers, replayed, err = s.answerOnce(ctx, c, requestDigest(c.why, rows), pick(rows, valid))
+		return answers, err
 	})
 	if answers == nil {
 		return nil, err
@@ -138,6 +140,9 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 		}
 	}
 	setProtocols(c.header, results)
+	if replayed {
+		c.header.Set(replayedHeader, "true")
+	}
 	return results, err
 }
 
