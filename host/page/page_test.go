@@ -303,3 +303,16 @@ func TestLargeCluster(t *testing.T) {
 		t.Errorf("the page has %d bytes", len(body))
 	}
 }
+
+// A new leader has never heard from its crashed predecessor.
+func TestSilentNodes(t *testing.T) {
+	for want, heard := range map[string]time.Time{
+		">silent<": {}, ">silent for 11 min<": noon.Add(-11 * time.Minute),
+	} {
+		status := page.Status{Nodes: []page.Node{{Address: address(1), Heard: heard}}}
+		got := get(newPage(t, &source{status: status}, atNoon), "/").Body.String()
+		if !strings.Contains(got, want) {
+			t.Errorf("the page lacks %s", want)
+		}
+	}
+}

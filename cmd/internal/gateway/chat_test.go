@@ -87,3 +87,11 @@ func TestProofHasWords(t *testing.T) {
 		}
 	}
 }
+
+func TestDevelopmentSetupHasOneNameForPeople(t *testing.T) {
+	p := gateway.ProofOf(client.Attestation{State: client.AttestationVerified, Kind: "development"})
+	if p.State != "trial" || strings.Contains(p.Text, "trial") ||
+		!strings.Contains(p.Text, "development setup") {
+		t.Errorf("got %+v", p)
+	}
+}
