@@ -133,6 +133,7 @@ func New(cfg Config) (http.Handler, error) {
 	if cfg.Debug != nil {
 		mux.Handle(cerberusv1connect.NewDebugServiceHandler(debugService{c, cfg.Debug}, options))
 	}
+	explainScoring(mux)
 	mux.Handle(grpchealth.NewHandler(healthChecker{cfg.Ready}, limits))
 	reflector := grpcreflect.NewStaticReflector(serviceNames()...)
 	mux.Handle(grpcreflect.NewHandlerV1(reflector, limits))
