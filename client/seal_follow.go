@@ -16,12 +16,14 @@ import (
 type sealRef struct {
 	atomic.Pointer[Seal]
 
+	// name is that of the first seal. A pinned Brain can follow its module to another one.
+	name string
 	// fetching keeps an older record from overwriting a newer one.
 	fetching ctxmutex.Mutex
 }
 
 func newSealRef(s *Seal) *sealRef {
-	r := &sealRef{fetching: ctxmutex.New()}
+	r := &sealRef{name: s.Name, fetching: ctxmutex.New()}
 	r.Store(s)
 	return r
 }
@@ -40,6 +42,21 @@ func (r *sealRef) refresh(ctx context.Context, c *Client) (withdrawn bool) {
 	}
 	r.CompareAndSwap(old, s)
 	return false
+}
+
+// returnToFirstName reports whether the reference had left its first name, and has now returned
+// because the author offers the module there again. The other name may give the client no quota.
+func (r *sealRef) returnToFirstName(ctx context.Context, c *Client) bool {
+	followed := r.Load()
+	if followed.Name == r.name {
+		return false
+	}
+
+	s, err := c.Seal(ctx, r.name, SealOptions{Author: followed.Author})
+	if err != nil || s.Kind != followed.Kind || s.Subject != followed.Subject {
+		return false
+	}
+	return r.CompareAndSwap(followed, s)
 }
 
 // A sealSource implements [members.Seal] for one list or stream. It shares the reference of its
@@ -64,9 +81,13 @@ func (s *sealSource) Refresh(ctx context.Context) { s.ref.Load().refresh(ctx, s.
 
 // renew is like Refresh. After a release, a table that has begun also follows its module to the
 // name under which the author keeps it. So does every question to a Brain that is pinned by its
-// digest.
+// digest, until the first name offers the module again.
 func (s *sealSource) renew(ctx context.Context, pinned, begun bool) {
 	ref := s.ref.Load()
+	if pinned && ref.returnToFirstName(ctx, s.client) {
+		return
+	}
+
 	withdrawn := ref.refresh(ctx, s.client)
 	if !withdrawn || !pinned && !begun {
 		return

@@ -35,6 +35,8 @@ type model struct {
 	refreshes chan refreshRequest
 	// loggedUnready reports that the log last described the model as not ready.
 	loggedUnready atomic.Bool
+	// offeredAs is the seal that has the version if the model's name has another one, or is nil.
+	offeredAs atomic.Pointer[string]
 
 	mu        sync.Mutex
 	condition condition
@@ -140,7 +142,14 @@ func (m *model) take(rows int64) error {
 	return nil
 }
 
+// quotaError names both possible causes if the version has moved to another name, because a client
+// cannot tell a spent quota there from one that it never had.
 func (m *model) quotaError(quota, rows int64) error {
+	if other := m.offeredAs.Load(); other != nil {
+		return exhaustedf(quotaUsedUp, "%s no longer offers this version, and the quota for it under "+
+			"the name %s covers %d of the call's %d rows; ask its author to restore it, or for more "+
+			"(`cerberus seal sell`)", m.Name, *other, quota, rows)
+	}
 	return exhaustedf(quotaUsedUp, "the quota for %s covers %d of the call's %d rows; ask its author "+
 		"for more (`cerberus seal sell`)", m.Name, quota, rows)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -137,6 +138,12 @@ func (s *Server) checkNodes(ctx context.Context, m *model) {
 	m.condition.members = offer.Members
 	if offer.Seal != nil {
 		m.condition.expiry = offer.Seal.LastDay.AddDate(0, 0, 1)
+
+		var other *string
+		if offer.Seal.Name != m.Name && fmt.Sprint(offer.Seal.Brain) != m.Name {
+			other = &offer.Seal.Name
+		}
+		m.offeredAs.Store(other)
 	}
 
 	q := offer.Quota

@@ -1,0 +1,28 @@
+package score
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+)
+
+func TestServerRecoversFromAWithdrawal(t *testing.T) {
+	r, ctx := newVendor(t), t.Context()
+	old, next := blindtest.New(t), blindtest.New(t, withAdvisoryRange)
+	must(r.author.PublishSealedBrain(ctx, old.Module, old.Model, client.SealTerms{}))
+	r.serve(gateway.Options{Budget: "30"})
+	<-r.started
+
+	// The server follows its module to a seal at which it has never had a quota.
+	must(r.author.PublishSealedBrain(ctx, old.Module, old.Model, client.SealTerms{Name: "other"}))
+	must(r.author.PublishSealedBrain(ctx, next.Module, next.Model, client.SealTerms{}))
+	r.refresh(ctx, r.models[0], -time.Hour)
+	r.want(429, "risk no longer offers this version", scorePath, oneRow)
+
+	must(r.author.PublishSealedBrain(ctx, old.Module, old.Model, client.SealTerms{}))
+	r.refresh(ctx, r.models[0], -time.Hour)
+	r.want(200, r.models[0].Module, scorePath, oneRow)
+}
