@@ -52,7 +52,13 @@ func TestCertificates(t *testing.T) {
 	if len(orPanic(store.List("disclosed"))) == 0 {
 		t.Error("the row can still serve as a control")
 	}
-	file := orPanic(a.Prove(ctx, request, client.ProveOptions{}))
+	retireAsAfterAnUpgrade(t, a, b, buyer.Address())
+	file := orPanic(a.Prove(ctx, request, client.ProveOptions{Confirm: func(j client.ProofJob) error {
+		if !j.Customer {
+			t.Error("the buyer of the retired version is not known as a customer")
+		}
+		return nil
+	}}))
 	cert := orPanic(auditor.VerifyCertificate(ctx, file, buyer.Address()))
 	got, _ := orPanic(cert.Answers(ctx, row(40)))[0].Answer.Get("score")
 	want := math.Ldexp(float64(forest.Score(blindtest.Forest().Trees, []uint64{40}, 0)), -forest.Frac)
@@ -106,4 +112,37 @@ func testDishonestRequests(
 	wantSealError(t, err, client.ErrVerification, "honest setup")
 	_, err = prove(other, b.Module, keys)
 	wantSealError(t, err, client.ErrRefused, "dishonest key")
+}
+
+// retireAsAfterAnUpgrade replaces and removes a version of which the store has no archive, as if an
+// earlier release had published it.
+func retireAsAfterAnUpgrade(t *testing.T, a *sealAuthor, b *blindtest.Brain, buyer abi.Address) {
+	t.Helper()
+	ctx := t.Context()
+	removeAll := func(dir string) {
+		for _, file := range orPanic(a.store.List(dir)) {
+			a.check(a.store.Remove(file))
+		}
+	}
+
+	orPanic(a.SetSeal(ctx, "risk", client.SealTerms{Allow: map[abi.Address]uint64{buyer: 1}}))
+	removeAll("seals/archive")
+	removeAll("cache/blobs")
+
+	next, draft := blindtest.New(t), blindtest.New(t, blindtest.WithForest(t))
+	orPanic(a.PublishSealedBrain(ctx, next.Module, next.Model, client.SealTerms{}))
+	orPanic(a.PublishSealedBrain(ctx, draft.Module, draft.Model, client.SealTerms{NoArchive: true}))
+	orPanic(a.RemoveSeal(ctx, "risk"))
+	removeAll("cache/blobs")
+
+	if versions := orPanic(a.ArchivedVersions()); len(versions) != 2 {
+		t.Errorf("the archive has %+v, want the first two versions", versions)
+	}
+	a.check(a.ForgetVersion(abi.SumDigest(next.Module)))
+
+	versions, files := orPanic(a.ArchivedVersions()), orPanic(a.store.List("seals/archive"))
+	if len(files) != 3 || len(versions) != 1 || versions[0].ModelBytes != int64(len(b.Model)) ||
+		!bytes.Equal(orPanic(a.store.Read(versions[0].File())), b.Module) {
+		t.Fatalf("the archive has %+v in %q, want only the first version", versions, files)
+	}
 }

@@ -38,6 +38,8 @@ type sealDraft struct {
 	lost error
 	// keepDates gives the record the dates of current, so that it does not renew the seal.
 	keepDates bool
+	// module is that of a Brain, or nil if the record only repeats its digest.
+	module []byte
 
 	record  seal.Record
 	next    publishedSeal
@@ -129,7 +131,8 @@ func (d *sealDraft) findPrevious(ctx context.Context, listed uint64) error {
 //     this machine. A node may keep both and still report an error. If the serial were used
 //     again, two records would share it, and a member that has seen one refuses the other. If
 //     the history were lost, a later record could grant a linear model's quotas once more at
-//     other members (see [secretHistory.grant]).
+//     other members (see [secretHistory.grant]). A model is archived at this point too, since the
+//     cluster can serve it even if the response is lost.
 //  3. The terms and the secret become the defaults of the next record only after the cluster has
 //     accepted this one, so a rejected record changes no default.
 //
@@ -159,6 +162,9 @@ func (d *sealDraft) publish(
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	if err := upload(); err != nil {
+		return nil, err
+	}
+	if err := d.archive(ctx, secret); err != nil {
 		return nil, err
 	}
 	// From here on the serial is used and the members may have the secret, whatever the node responds.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,7 +18,7 @@ const refusedFile = "refused"
 
 // ProveOptions configure [Client.Prove].
 type ProveOptions struct {
-	// Module and Model are the files of a version that this store no longer publishes. They must not
+	// Module and Model are the files of a version that this store has not archived. They must not
 	// come from the requester.
 	Module, Model []byte
 	// Confirm, if not nil, is called before any proof is made. An error from it ends the call.
@@ -32,7 +33,8 @@ type ProofJob struct {
 	Version   string      `json:"version"`
 	Module    abi.Digest  `json:"module"`
 	Selection
-	// Customer reports that a seal of this store gives the requester its own quota for the module.
+	// Customer reports that a seal of this store gives the requester its own quota for the module,
+	// or did so when the module was last withdrawn.
 	Customer bool `json:"customer"`
 	// EarlierRows counts the rows of the requester's other requests that this store has certified.
 	EarlierRows int `json:"earlier_rows"`
@@ -142,23 +144,36 @@ func (c *Client) newProver(
 func (c *Client) publishedFiles(
 	ctx context.Context, job *ProofJob,
 ) (module, model []byte, _ error) {
-	files, err := c.store.List("seals")
-	for _, file := range files {
-		base, ok := strings.CutSuffix(file, ".secret")
-		a := authored{Format: authoredFormat}
-		if ok && err == nil {
-			err = c.readSealFile(base+".json", &a, &a.Format)
-		}
-		if err == nil && a.Published != nil && a.Published.Digest == job.Module {
-			job.Customer = job.Customer || a.Published.Quotas.Accounts[job.Requester] > 0
-			model, err = c.store.Read(file)
-		}
-	}
+	offers, err := c.storedOffers(job.Module)
 	if err != nil {
 		return nil, nil, err
-	} else if model == nil {
-		return nil, nil, fmt.Errorf("%w: no seal of this home has the module %s; if it is an earlier "+
-			"version, pass your own copy with --module", ErrUsage, job.Module)
+	}
+	entry, err := c.readArchiveEntry(archivePath(job.Module) + ".json")
+	if err != nil {
+		return nil, nil, err
+	}
+
+	modelFile := archivePath(job.Module) + ".model"
+	switch {
+	case len(offers) > 0:
+		modelFile = offers[0].path + ".secret"
+		job.Customer = slices.ContainsFunc(offers, func(a *authored) bool {
+			return a.Published.Quotas.Accounts[job.Requester] > 0
+		})
+	case entry.Module == job.Module:
+		job.Customer = slices.Contains(entry.Customers, job.Requester)
+	default:
+		return nil, nil, fmt.Errorf("%w: no seal of this home has the module %s, nor has its archive; "+
+			"if it is an earlier version, pass your own copy with --module", ErrUsage, job.Module)
+	}
+
+	if model, err = c.store.Read(modelFile); err != nil {
+		return nil, nil, err
+	}
+
+	module, err = c.store.Read(archivePath(job.Module) + ".wasm")
+	if err == nil && abi.SumDigest(module).Equal(job.Module) {
+		return module, model, nil
 	}
 	if module, err = c.cached(ctx, job.Module, abi.ModuleBytesMax); err != nil {
 		err = fmt.Errorf("%w; to work without a node, pass your copy of the module with --module", err)

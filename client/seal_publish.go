@@ -53,6 +53,9 @@ type SealTerms struct {
 	// VersionOf makes the seal a kept version of another, whose sales then cover it; see
 	// [Client.KeptSeals]. The seal's own name undoes that.
 	VersionOf string
+	// NoArchive keeps [Client.PublishSealedBrain] from adding an [ArchivedVersion], as suits a build
+	// that is only tried out. Other methods ignore the field.
+	NoArchive bool
 	// Warn, if not nil, is called before a record drops quotas that the store could not recover.
 	Warn func(text string) `json:"-"`
 	// KeepRemainders makes [Client.SetSeal] choose quotas under which each account has as many
@@ -138,8 +141,8 @@ func (c *Client) uploadList(ctx context.Context, edition *list.File) error {
 }
 
 // PublishSealedBrain uploads a module of `cerberus brain import --sealed`, and seals its model to
-// the members. The model leaves the client only inside the envelope. Otherwise it works like
-// [Client.PublishList].
+// the members. The model leaves the client only inside the envelope, and the store keeps
+// both as an [ArchivedVersion]. Otherwise it works like [Client.PublishList].
 func (c *Client) PublishSealedBrain(
 	ctx context.Context, module, model []byte, terms SealTerms,
 ) (_ *SealStatus, err error) {
@@ -152,7 +155,7 @@ func (c *Client) PublishSealedBrain(
 	if !abi.SumDigest(model).Equal(manifest.Model.Digest) {
 		return nil, fmt.Errorf("%w: the module %s was built with another model", ErrUsage, manifest.Name)
 	}
-	subject := sealSubject{Kind: seal.Brain, Digest: abi.SumDigest(module)}
+	subject := sealSubject{Kind: seal.Brain, Digest: abi.SumDigest(module), NoArchive: terms.NoArchive}
 	if inputs, linear := f.CopiedBy(); linear {
 		subject.CopyAnswers = uint64(inputs)
 	}
@@ -163,6 +166,7 @@ func (c *Client) PublishSealedBrain(
 	if err := checkSealedLevel(manifest, int(d.conn.status.GetLevel())); err != nil {
 		return nil, err
 	}
+	d.module = module
 	return d.publish(ctx, subject, model, terms, func() error {
 		_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, subject.Digest, module, nil,
 			c.transfer(ctx, "upload module"))
@@ -253,7 +257,8 @@ func (c *Client) draftRenewal(ctx context.Context, name string) (*sealDraft, []b
 }
 
 // RemoveSeal takes a seal out of service and frees its name and slot. The caller must be its author
-// or an admin. The store forgets the secret and the quotas; former members may keep them.
+// or an admin. The store forgets the quotas and a list's key, which former members may keep. A
+// model stays in the store as an [ArchivedVersion].
 //
 // Members learn of a removal from the log, which a dishonest leader can hold back until the seal's
 // last day. With the store that published the seal, RemoveSeal therefore first publishes a record
@@ -269,11 +274,23 @@ func (c *Client) RemoveSeal(ctx context.Context, name string,
 	if err != nil {
 		return nil, err
 	}
+
+	// Closing the seal drops the quotas that name its customers. A failure must not prevent the
+	// removal, but the store then keeps the secret, which may be the only copy.
+	stored, archiveErr := c.readAuthored(conn.cluster, s.Name)
+	if archiveErr == nil {
+		archiveErr = c.archiveRetired(ctx, s.Name, stored)
+	}
+
 	unconfirmed = c.closeSeal(ctx, s)
 	if _, err := c.seals.RemoveSeal(ctx, &cerberusv1.RemoveSealRequest{Name: s.Name}); err != nil {
 		return nil, base.WrapRPC("remove seal", err)
 	}
-	stored, err := c.readAuthored(conn.cluster, s.Name)
+	if archiveErr != nil {
+		return unconfirmed, fmt.Errorf("the seal %s is removed, but: %w", s.Name, archiveErr)
+	}
+
+	stored, err = c.readAuthored(conn.cluster, s.Name)
 	if err != nil || stored.Published == nil {
 		return unconfirmed, err
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
-// authoredFormat is the format of the files [authored], [secretHistory] and [orderBook].
+// authoredFormat is the format of the files [authored], [secretHistory], [orderBook] and
+// [archiveEntry].
 const authoredFormat = 1
 
 // authored is the author's stored record of one seal in one cluster, in seals/ID.json. The
@@ -39,6 +40,8 @@ type sealSubject struct {
 	Parts  []abi.Digest `json:"parts,omitempty"`
 	// CopyAnswers is the number of inputs of a linear model, and 0 for other secrets.
 	CopyAnswers uint64 `json:"copy_answers,omitempty"`
+	// NoArchive is that of [SealTerms], which renewals keep.
+	NoArchive bool `json:"no_archive,omitempty"`
 }
 
 // publishedSeal has all that is needed to sign the next record, except the secret.

@@ -41,7 +41,7 @@ func TestStoredSealFormats(t *testing.T) {
 		authoredSample: {&authored{
 			Format: authoredFormat, Serial: 8,
 			Published: &publishedSeal{
-				sealSubject: sealSubject{seal.List, abi.Digest{2}, []abi.Digest{{3}}, 13},
+				sealSubject: sealSubject{seal.List, abi.Digest{2}, []abi.Digest{{3}}, 13, false},
 				Serial:      7, Record: abi.Digest{4}, Secret: abi.Digest{8}, SecretID: abi.Digest{5},
 				Quotas: quotas, Valid: time.Hour,
 				Recipients: []seal.Recipient{{Member: abi.Address{6}, Text: "age1pq1", Signature: []byte{7}}},

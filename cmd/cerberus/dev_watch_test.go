@@ -209,6 +209,7 @@ func TestDevPublishesASealedBrainAgain(t *testing.T) {
 	w.report(true, "tariff 1.1.0", "0 of 7 answers")
 	w.run(exitOK, "ask tariff @tariff/rows.csv --out second.csv")
 	w.run(exitUsage, "brain retire tariff", "is a seal")
+	w.run(exitOK, "seal show --archive", "archived no version")
 }
 
 func TestCommandsTakeNamesAndDirectories(t *testing.T) {

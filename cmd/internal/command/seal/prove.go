@@ -48,7 +48,7 @@ func newProve(env *cli.Env) *cobra.Command {
 	c.Flags().StringVarP(&f.out, "out", "o", "",
 		"file of the certificate (default: beside the request)")
 	c.Flags().StringVar(&f.module, "module", "",
-		"your `NAME.wasm` of a replaced version, beside its model")
+		"your `NAME.wasm` that this home lacks, beside its model")
 	c.Flags().Var(cli.AuthorFlag{Address: &f.requester}, "requester",
 		"the expected requester (default: any with a quota)")
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")

@@ -27,7 +27,8 @@ moment after the quotas, so set it first if no question may be free.
 
 A new model replaces the old one, and each client must accept it. With
 --keep-previous, the old one stays available under a second name, which sales
-and renewals then cover.
+and renewals then cover. Without it, a warning says if buyers had quota left, and
+how to undo the replacement. Your --home keeps every published model on disk.
 
 The command fails if a member has not confirmed the seal, which is published
 nevertheless.`
@@ -58,7 +59,7 @@ func newPublish(env *cli.Env) *cobra.Command {
 			defer offer.Close()
 
 			return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return publish(ctx, env, conn, offer, terms)
+				return publish(ctx, c, env, conn, offer, terms)
 			})(c, nil)
 		},
 	}
@@ -74,7 +75,8 @@ func newPublish(env *cli.Env) *cobra.Command {
 }
 
 func publish(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, offer *seller.Offer, terms client.SealTerms,
+	ctx context.Context, c *cobra.Command, env *cli.Env, conn *cli.Conn, offer *seller.Offer,
+	terms client.SealTerms,
 ) error {
 	published, err := offer.Publish(ctx, conn.Client, terms)
 	if err != nil {
@@ -85,6 +87,9 @@ func publish(
 		conn.Progress.Done()
 		if err := env.NoticeLine(replacementText(published.Replaced)); err != nil {
 			return err
+		}
+		if published.Replaced.Withdrawal != nil {
+			warnOfWithdrawal(c, env, published)
 		}
 	}
 	return printPublishedSeal(ctx, env, conn, published.Status)

@@ -15,23 +15,43 @@ their counts in case it is published again.
 
 With the --home that published the seal, the command first sets all quotas to 0
 and names the members that have not confirmed this. Those members stop when they
-receive the removal from the log. Seals are experimental.`
+receive the removal from the log. Seals are experimental.
+
+A model stays on disk in that home, so that "cerberus seal prove" can certify its
+scores. To delete it for good, pass --forget and its module's digest, which
+"cerberus seal show --archive" prints.`
 
 func newRemove(env *cli.Env) *cobra.Command {
+	var forget bool
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a seal from the cluster (authors, admins)",
-		Long: removeLong, Example: "  cerberus seal remove watch", Args: cobra.ExactArgs(1),
-		RunE: withSealLock(env, func(ctx context.Context, conn *cli.Conn, args []string) error {
-			unconfirmed, err := conn.RemoveSeal(ctx, args[0])
-			if err != nil {
-				return err
+		Long: removeLong, Args: cobra.ExactArgs(1),
+		Example: "  cerberus seal remove watch\n  cerberus seal remove --forget sha256:4f…c2",
+		RunE: func(c *cobra.Command, args []string) error {
+			if forget {
+				return env.WithStore(func(ctx context.Context, conn *cli.Conn, args []string) error {
+					return forgetVersion(ctx, env, conn, args[0])
+				})(c, args)
 			}
-			conn.Progress.Done()
-			return printRemovedSeal(env, args[0], unconfirmed)
-		}),
+			return withSealLock(env, func(ctx context.Context, conn *cli.Conn, args []string) error {
+				return removeSeal(ctx, env, conn, args[0])
+			})(c, args)
+		},
 	}
 	env.AddWait(c)
+	c.Flags().BoolVar(&forget, "forget", false,
+		"take a digest, and delete that version from this home")
 	return c
+}
+
+func removeSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, name string) error {
+	unconfirmed, err := conn.RemoveSeal(ctx, name)
+	if err != nil {
+		return err
+	}
+
+	conn.Progress.Done()
+	return printRemovedSeal(env, name, unconfirmed)
 }
 
 // printRemovedSeal prints the removal, and the members that know of it only through the log.

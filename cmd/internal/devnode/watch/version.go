@@ -188,7 +188,9 @@ func publish(ctx context.Context, cfg Config, v *version) error {
 	}
 	defer offer.Close()
 
-	published, err := offer.Publish(ctx, cfg.Client, client.SealTerms{Warn: v.report.warn})
+	// Every saved file is a new version, which would fill the home's archive.
+	terms := client.SealTerms{Warn: v.report.warn, NoArchive: true}
+	published, err := offer.Publish(ctx, cfg.Client, terms)
 	if err != nil {
 		return err
 	}

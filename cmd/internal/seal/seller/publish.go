@@ -48,6 +48,10 @@ type Replacement struct {
 	SameVersion bool
 	// KeptAs is the name under which the model stays on offer, or is empty.
 	KeptAs string
+	// Withdrawal is nil unless buyers have lost a version that they could still use.
+	Withdrawal *Withdrawal
+
+	module abi.Digest
 }
 
 // OpenOffer reads the files of a source. It calls no node, so that a wrong path is reported at
@@ -153,6 +157,9 @@ func (o *Offer) Publish(
 	}
 
 	p.Status, err = c.PublishSealedBrain(ctx, o.module, o.model, terms)
+	if err == nil && p.Replaced != nil && p.Replaced.Withdrawal != nil {
+		p.Replaced.Withdrawal.File = archivedFile(c, p.Replaced.module)
+	}
 	return p, err
 }
 
@@ -179,6 +186,10 @@ func (o *Offer) prepareReplacement(
 		version := c.SealVersion(ctx, seals[i])
 		replaced = &Replacement{
 			Version: version, SameVersion: version == manifest.Version, KeptAs: o.keepAs,
+			module: seals[i].Subject,
+		}
+		if o.keepAs == "" {
+			replaced.Withdrawal = findWithdrawal(ctx, c, seals[i], seals)
 		}
 	}
 
