@@ -28,11 +28,15 @@ type model struct {
 	// ref names the version. brain only reads rows, because the gateway may have replaced it.
 	ref   string
 	brain *client.Brain
+	// pinned reports that the user has named the version by its digest.
+	pinned bool
 
 	onEvent   func(client.Event)
 	refreshes chan refreshRequest
 	// loggedUnready reports that the log last described the model as not ready.
 	loggedUnready atomic.Bool
+	// offeredAs is the seal that has the version if the model's name has another one, or is nil.
+	offeredAs atomic.Pointer[string]
 
 	mu        sync.Mutex
 	condition condition
@@ -58,7 +62,7 @@ func (s *Server) names() []string {
 
 // open pins a model, prepares its keys, and runs its first checks.
 func (s *Server) open(ctx context.Context, ref string) (*model, error) {
-	name, _, _ := strings.Cut(ref, "@")
+	name, _, pinned := strings.Cut(ref, "@")
 	if slices.ContainsFunc(s.models, func(m *model) bool { return m.Name == name }) {
 		return nil, fmt.Errorf("%w: %s is named twice; start a server for each version", client.ErrUsage,
 			name)
@@ -78,7 +82,7 @@ func (s *Server) open(ctx context.Context, ref string) (*model, error) {
 
 	m := &model{
 		ref: name + "@" + b.Module().String(), brain: b, price: b.Price(),
-		refreshes: make(chan refreshRequest),
+		pinned: pinned, refreshes: make(chan refreshRequest),
 	}
 	m.Description, err = g.Describe(ctx, gateway.DescribeRequest{Name: m.ref})
 	if err != nil {
@@ -138,7 +142,14 @@ func (m *model) take(rows int64) error {
 	return nil
 }
 
+// quotaError names both possible causes if the version has moved to another name, because a client
+// cannot tell a spent quota there from one that it never had.
 func (m *model) quotaError(quota, rows int64) error {
+	if other := m.offeredAs.Load(); other != nil {
+		return exhaustedf(quotaUsedUp, "%s no longer offers this version, and the quota for it under "+
+			"the name %s covers %d of the call's %d rows; ask its author to restore it, or for more "+
+			"(`cerberus seal sell`)", m.Name, *other, quota, rows)
+	}
 	return exhaustedf(quotaUsedUp, "the quota for %s covers %d of the call's %d rows; ask its author "+
 		"for more (`cerberus seal sell`)", m.Name, quota, rows)
 }
