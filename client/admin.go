@@ -98,7 +98,8 @@ func (c *Client) uploadModel(ctx context.Context, m *abi.Model, model io.Reader)
 	return nil
 }
 
-// Activate makes a registered version the one that new tasks run.
+// Activate makes a registered version the one that new tasks run. It withdraws the version that was
+// active, which stops the clients that pinned it; see [Client.ActivateKeepingPrevious].
 func (c *Client) Activate(ctx context.Context, number abi.BrainID, module abi.Digest) error {
 	if _, err := c.connect(ctx, false); err != nil {
 		return err
@@ -109,7 +110,7 @@ func (c *Client) Activate(ctx context.Context, number abi.BrainID, module abi.Di
 	return base.WrapRPC("activate module", err)
 }
 
-// Retire takes a Brain's active version out of service.
+// Retire takes all versions of a Brain out of service.
 func (c *Client) Retire(ctx context.Context, number abi.BrainID) error {
 	if _, err := c.connect(ctx, false); err != nil {
 		return err

@@ -171,6 +171,10 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if err != nil {
 		return nil, err
 	}
+	if pin == nil && !opts.AcceptNew {
+		found = c.preferPinned(status.cluster, name, found)
+	}
+	c.noticeKept(ctx, name, found)
 	if pin == nil {
 		err := c.pinModule(status.cluster, name, found.module, opts.AcceptNew)
 		if err != nil && s != nil {
@@ -204,34 +208,6 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		return nil, err
 	}
 	return b, nil
-}
-
-// found holds a node's record of a Brain and the selected version.
-type found struct {
-	*cerberusv1.GetBrainResponse
-
-	version *cerberusv1.ModuleVersion
-	module  abi.Digest
-}
-
-// lookUp asks the node for a Brain, and refuses a pin that is not the active version.
-func (c *Client) lookUp(ctx context.Context, name string, pin *abi.Digest) (*found, error) {
-	resp, err := c.brains.GetBrain(ctx, brainKey(name))
-	if err != nil {
-		return nil, base.WrapRPC("find Brain "+name, err)
-	}
-	if err := sameBrain(name, resp.GetBrain()); err != nil {
-		return nil, err
-	}
-	version, err := selectVersion(resp.GetBrain(), pin)
-	if err != nil {
-		return nil, err
-	}
-	digest, err := abi.DigestFromBytes(version.GetModuleDigest())
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
-	}
-	return &found{resp, version, digest}, nil
 }
 
 // load fetches and checks the module and the model, using the cache if possible.
@@ -337,24 +313,4 @@ func brainKey(name string) *cerberusv1.GetBrainRequest {
 		}
 	}
 	return &cerberusv1.GetBrainRequest{Key: &cerberusv1.GetBrainRequest_Name{Name: name}}
-}
-
-// selectVersion returns the active version, and refuses a pin that is not the active one.
-func selectVersion(brain *cerberusv1.Brain, pin *abi.Digest) (*cerberusv1.ModuleVersion, error) {
-	active := brain.GetActiveModule()
-	if len(active) == 0 {
-		return nil, fmt.Errorf("%w: Brain %s has no active version", ErrRefused, base.Clean(brain.GetName()))
-	}
-	for _, v := range brain.GetVersions() {
-		if string(v.GetModuleDigest()) != string(active) {
-			continue
-		}
-		if pin != nil && string(active) != string(pin[:]) {
-			return nil, fmt.Errorf("%w: Brain %s runs sha256:%.32x, %w %s", ErrRefused,
-				base.Clean(brain.GetName()), active, ErrNotPinned, pin)
-		}
-		return v, nil
-	}
-	return nil, fmt.Errorf("%w: the node lists no version %.32x of Brain %s", ErrVerification,
-		active, base.Clean(brain.GetName()))
 }

@@ -167,6 +167,9 @@ type Client struct {
 	lockMu      sync.Mutex
 	acceptNodes []string
 
+	// keptNotices has a key for each notice of a kept version that was sent.
+	keptNotices sync.Map
+
 	// paddingMu serialises updates of the padding levels in the store.
 	paddingMu sync.Mutex
 

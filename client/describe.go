@@ -49,20 +49,27 @@ func (d *Description) Usual() Usual { return d.brain.usual }
 
 // Describe returns the metadata of a Brain, given a reference as for [Client.Open]. If the module
 // is not in the store, it trusts the node's description, or fetches the module if the node has
-// none. It skips compilation, which takes most of Open's time. It does not check the version
-// against the pin, since it sends no question.
+// none. It skips compilation, which takes most of Open's time. It describes the pinned version
+// while the Brain keeps that, and otherwise the active one, since it sends no question.
 func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err error) {
 	defer c.closing(ctx, &err)
 	name, pin, err := parseRef(ref)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := c.connect(ctx, false); err != nil {
+	status, err := c.connect(ctx, false)
+	if err != nil {
 		return nil, err
 	}
 	found, s, err := c.findAny(ctx, name, pin, SealOptions{})
 	if err != nil {
 		return nil, err
+	}
+	if pin == nil {
+		// No notice is due yet, because the caller may go on to accept the active version.
+		found = c.preferPinned(status.cluster, name, found)
+	} else {
+		c.noticeKept(ctx, name, found)
 	}
 	b := &Brain{
 		client: c, name: found.GetBrain().GetName(), module: found.module,

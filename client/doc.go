@@ -29,9 +29,10 @@
 // deadline: it lasts as long as its context, plus up to three seconds to cancel its task. Let
 // requests finish before [Client.Close].
 //
-// A [Brain] stays at the version and setup that it was opened with. After either changes, the node
-// rejects its requests with the reason "module_not_active" or "setup_mismatch". Open it again,
-// which returns [ErrChanged] unless [OpenOptions.AcceptNew] is set.
+// A [Brain] stays at the version and setup that it was opened with. When the version is withdrawn
+// or the setup changes, the node rejects its requests with the reason "module_not_active" or
+// "setup_mismatch". Open it again, which returns [ErrChanged] unless [OpenOptions.AcceptNew] is
+// set. While an author keeps the pinned version in service, it goes on working and opening.
 //
 // [Brain.Result] reads the result of a task that [Brain.Submit] sent, also in another process with
 // the same store. The result of [Brain.Ask] is available only to that call. If its process is

@@ -9,6 +9,7 @@ import (
 // Event reports the progress of a call, for display. It contains no values from the request.
 //
 // [Client.Open] has "fetch module", "compile module" and, for a Brain with weights, "fetch model".
+// "kept version" warns once that the Brain keeps the pinned version, but another is active.
 //
 // A question has these phases, in this order. More detailed phases occur between them, and later
 // versions may add others.

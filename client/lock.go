@@ -106,8 +106,7 @@ func (c *Client) pinModule(cluster, ref string, module abi.Digest, acceptNew boo
 		return nil
 	case seen && !acceptNew:
 		return base.Explain(fmt.Errorf("%w: %w: Brain %s now runs %s, not %s as at first use; review the "+
-			"change, then retry with --accept-new, or pin a version with %s@sha256:…",
-			ErrRefused, ErrChanged, ref, module, old, ref),
+			"change, then retry with --accept-new", ErrRefused, ErrChanged, ref, module, old),
 			ProblemBrainChanged, "brain", ref, "old", old.String(), "new", module.String())
 	}
 	l.Brains[name] = module

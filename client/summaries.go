@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -106,8 +105,8 @@ func listedSummary(b *cerberusv1.Brain, s *cerberusv1.BrainSummary, language str
 func (c *Client) describedSummary(
 	ctx context.Context, b *cerberusv1.Brain, language string,
 ) Summary {
-	d, err := c.Describe(ctx, b.GetName())
-	if err != nil || !bytes.Equal(d.Record().GetActiveModule(), b.GetActiveModule()) {
+	d, err := c.Describe(ctx, fmt.Sprintf("%s@sha256:%x", b.GetName(), b.GetActiveModule()))
+	if err != nil {
 		name := SummaryText{Title: abi.Printable(b.GetName(), abi.NameBytesMax)}
 		return Summary{Record: b, Text: name, English: name}
 	}

@@ -183,6 +183,11 @@ func (b *Brains) ActivateModule(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
+	if req.GetKeepPrevious() {
+		if err := b.read(ctx, needKeptVersions); err != nil {
+			return err
+		}
+	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.ActivateModule(req))
 	return err
 }
@@ -194,8 +199,23 @@ func (b *Brains) RetireBrain(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
+	if len(req.GetModuleDigest()) > 0 {
+		if err := b.read(ctx, needKeptVersions); err != nil {
+			return err
+		}
+	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.RetireBrain(req))
 	return err
+}
+
+// needKeptVersions keeps a command out of the log that an older leader would misread.
+func needKeptVersions(v *state.View) error {
+	if v.Level() >= level.KeptVersions {
+		return nil
+	}
+	return api.Refuse(api.Unsupported, "", "this cluster has level %d, and keeping or retiring a "+
+		"single version needs level %d: an admin can raise it with `cerberus cluster upgrade`", v.Level(),
+		level.KeptVersions)
 }
 
 // SetBrainQuorum implements api.Brains.

@@ -59,6 +59,9 @@ func protoVersion(
 		State: cerberusv1.ModuleState(version.State), Author: version.Author[:],
 		RegisteredMs: version.RegisteredMS, OpenTasks: uint64(v.OpenTasks(id, version.Module)),
 	}
+	if version.State == state.ModuleKept {
+		out.LastTaskMs = v.LastTaskMS(id, version.Module)
+	}
 	if !version.Model.IsZero() {
 		out.ModelDigest, out.ModelBytes = version.Model[:], blobBytes(v, version.Model)
 	}

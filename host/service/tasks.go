@@ -188,17 +188,19 @@ func (b *Tasks) resolve(
 			}
 		}
 		brain, _ := v.Brain(abi.BrainID(req.GetBrain()))
-		active, ok := brain.Active()
-		if !ok || active.Module != t.Module {
+		versions := brain.InService()
+		at := slices.IndexFunc(versions, func(x state.Version) bool { return x.Module == t.Module })
+		if at < 0 {
 			return nil
 		}
-		i := slices.IndexFunc(active.Variants, func(x state.Variant) bool {
+		variants := versions[at].Variants
+		i := slices.IndexFunc(variants, func(x state.Variant) bool {
 			return x.Args.Equal(args) && x.Plan == abi.Digest(req.GetPlanDigest())
 		})
 		if i < 0 {
 			return nil
 		}
-		t.Program, t.Plan = active.Variants[i].Program, active.Variants[i].Plan
+		t.Program, t.Plan = variants[i].Program, variants[i].Plan
 		known, err = inputsKnown(v, req, &t)
 		return err
 	})

@@ -113,4 +113,6 @@ const (
 	PublicErrors = 8
 	// TypedRequests allows request fields that are arrays or Booleans.
 	TypedRequests = 8
+	// KeptVersions allows a Brain to keep earlier versions in service, and to retire a single one.
+	KeptVersions = 8
 )

@@ -59,12 +59,14 @@ func RemoveNode(req *cerberusv1.RemoveNodeRequest) *raftlogv1.RemoveNode {
 
 // ActivateModule makes a version the active one.
 func ActivateModule(req *cerberusv1.ActivateModuleRequest) *raftlogv1.ActivateModule {
-	return &raftlogv1.ActivateModule{Brain: req.GetBrain(), ModuleDigest: req.GetModuleDigest()}
+	return &raftlogv1.ActivateModule{
+		Brain: req.GetBrain(), ModuleDigest: req.GetModuleDigest(), KeepPrevious: req.GetKeepPrevious(),
+	}
 }
 
-// RetireBrain takes a Brain out of use.
+// RetireBrain takes a Brain, or one of its versions, out of use.
 func RetireBrain(req *cerberusv1.RetireBrainRequest) *raftlogv1.RetireBrain {
-	return &raftlogv1.RetireBrain{Brain: req.GetBrain()}
+	return &raftlogv1.RetireBrain{Brain: req.GetBrain(), ModuleDigest: req.GetModuleDigest()}
 }
 
 // SetBrainQuorum sets how many validators must agree on a Brain's proofs.

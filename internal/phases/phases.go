@@ -14,6 +14,7 @@ const (
 	PayAgain    = "pay again"
 	ShortBlocks = "short blocks"
 	FewControls = "few controls"
+	KeptVersion = "kept version"
 )
 
 // The events of a stream with failover, whose Detail has the cause.

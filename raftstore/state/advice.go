@@ -43,6 +43,9 @@ const (
 	causeExamUnknown   = "the examiner has no such exam"
 	causeNumberFree    = "a licence can be reclaimed only while all numbers are taken, but one is free"
 	causeLicenceUsed   = "the licence has not been idle for 180 days"
+	causeKeptLimit     = "the Brain cannot keep another version"
+	causeKeptLanguage  = "a language Brain cannot keep its previous version"
+	causeNoOtherActive = "a version can be retired only while another one is active"
 )
 
 // advice returns the next step for a refusal with that message, or "" if the advice of its code
@@ -78,6 +81,11 @@ func advice(message string) string {
 		{causeExamUnknown, "`cerberus exam show` lists all exams."},
 		{causeNumberFree, "Take it with `cerberus brain mint`."},
 		{causeLicenceUsed, "Try again then, or choose another number."},
+		{causeKeptLimit, "Retire one with `cerberus brain retire NAME@VERSION`; " +
+			"`cerberus brain list` shows their last tasks."},
+		{causeKeptLanguage, "Leave out --keep-previous."},
+		{causeNoOtherActive, "Activate another version first, or retire the whole Brain with " +
+			"`cerberus brain retire NAME`."},
 		{causePoolTerms, "An admin can choose them; see `cerberus network --help`."},
 		{causePoolJudges, "An admin can add a validator that works for another account: " +
 			"`cerberus pool add check.key --roles validator --account ADDRESS`. " +

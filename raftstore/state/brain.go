@@ -87,7 +87,7 @@ func (c *call) addVersion(brain *Brain, version Version) *Error {
 		if c.level >= level.AdminRegistration && c.may(c.signer, RoleAdmin) {
 			version.Author = old.Author // an admin may restore any author's lost version
 		}
-		if old.State == ModuleVerified || old.State == ModuleActive {
+		if old.State == ModuleVerified || old.State.inService() {
 			if !sameVersion(&old, &version) || c.level >= level.RegisteredWork {
 				if c.level >= level.MultiplePlans && c.addPlans(brain, i, &version) {
 					return nil
@@ -291,7 +291,7 @@ func (c *call) ownBrain(number uint32) (Brain, *Error) {
 	return b.clone(), c.needSigned()
 }
 
-// activateModule swaps the active version; the old one drains.
+// activateModule swaps the active version; the old one drains, or is kept.
 func (c *call) activateModule(m *raftlogv1.ActivateModule) *Error {
 	module, err := parseDigest("module_digest", m.GetModuleDigest())
 	if err != nil {
@@ -313,7 +313,7 @@ func (c *call) activateModule(m *raftlogv1.ActivateModule) *Error {
 		c.useLicence(brain.ID)
 		c.resp.Existing = true
 		return nil
-	case ModuleVerified, ModuleDraining:
+	case ModuleVerified, ModuleKept, ModuleDraining:
 		if brain.Retired {
 			return refuse(CodeModuleNotReady, "brain", "slot %d is being retired", brain.ID)
 		}
@@ -321,9 +321,12 @@ func (c *call) activateModule(m *raftlogv1.ActivateModule) *Error {
 		return refuse(CodeModuleNotReady, "module_digest", "version %s is %s", module,
 			brain.Versions[i].State)
 	}
-	for j := range brain.Versions {
-		if brain.Versions[j].State == ModuleActive {
+	if previous, ok := brain.Active(); ok {
+		j := brain.version(previous.Module)
+		if !m.GetKeepPrevious() {
 			c.drain(&brain, j)
+		} else if err := c.keepVersion(&brain, j, i); err != nil {
+			return err
 		}
 	}
 	brain.Versions[i].State = ModuleActive
@@ -348,14 +351,17 @@ func (c *call) removeVersion(v *Version) {
 	c.refer(v.blobs(), -1)
 }
 
-// retireBrain takes every version out of service. The slot and its name are free when
-// the last version is removed.
+// retireBrain takes every version out of service, unless the command names one. The slot and its
+// name are free when the last version is removed.
 func (c *call) retireBrain(m *raftlogv1.RetireBrain) *Error {
 	brain, err := c.ownBrain(m.GetBrain())
 	if err != nil {
 		return err
 	}
 	c.resp.Brain = brain.ID
+	if len(m.GetModuleDigest()) > 0 {
+		return c.retireVersion(brain, m.GetModuleDigest())
+	}
 	c.note("retire_brain", "brain", brain.ID, "name", brain.Name)
 	if brain.Retired {
 		c.resp.Existing = true
@@ -369,7 +375,7 @@ func (c *call) retireBrain(m *raftlogv1.RetireBrain) *Error {
 func (c *call) retire(brain Brain) {
 	brain.Retired = true
 	for i := range brain.Versions {
-		if s := brain.Versions[i].State; s == ModuleActive || s == ModuleVerified {
+		if s := brain.Versions[i].State; s.inService() || s == ModuleVerified {
 			c.drain(&brain, i)
 		}
 	}

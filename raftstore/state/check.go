@@ -138,14 +138,14 @@ func (s *State) checkBrain(b *Brain) error {
 	if active > 1 || (b.Retired && active > 0) {
 		return broken("slot %d has %d active versions", b.ID, active)
 	}
-	return nil
+	return s.checkKept(b)
 }
 
 func (s *State) checkVersion(b *Brain, v *Version) error {
 	if v.Module.IsZero() || v.Manifest.IsZero() || v.Author.IsZero() || !abi.ValidName(v.Params) ||
 		(v.Name != "" && !abi.ValidName(v.Name)) || v.RegisterIndex == 0 ||
 		v.RegisterIndex > s.index || !v.validKind(s.level) ||
-		v.State < ModuleVerified || v.State > ModuleRemoved {
+		v.State < ModuleVerified || v.State > ModuleKept {
 		return broken("version %s of slot %d has invalid fields", v.Module, b.ID)
 	}
 	open := s.open[versionKey{b.ID, v.Module}]

@@ -87,6 +87,10 @@ func TestGoldenEntries(t *testing.T) {
 			"testdata/formats/v9/standing.txt", standingScript, 9,
 			"sha256:7850810fe4ba04769c0407ffe699b12b5e92d98b9e26f87dc6a6d5ae565cd9fb",
 		},
+		{
+			"testdata/formats/v11/kept.txt", keptScript, 11,
+			"sha256:8ec57eafe91d55eb0219a3164124d2ae316d6e516f62529a9816d6d9d81f18c3",
+		},
 	} {
 		if goldentest.Missing(g.file) {
 			writeGoldenEntries(t, g.file, g.lines)

@@ -57,6 +57,7 @@ func (x *script) build(verb string, f fields) (*raftlogv1.Command, error) {
 	case "activate":
 		return NewCommand(r, &raftlogv1.ActivateModule{
 			Brain: uint32(f.num("brain", 1)), ModuleDigest: x.digest(f["module"]),
+			KeepPrevious: f["keep"] == "yes",
 		})
 	case "raise":
 		return NewCommand(r, &raftlogv1.RaiseLevel{Level: uint32(f.num("level", 0))})
@@ -80,7 +81,9 @@ func (x *script) build(verb string, f fields) (*raftlogv1.Command, error) {
 	case "put-seal", "remove-seal":
 		return x.buildSeal(verb, f, r)
 	case "retire":
-		return NewCommand(r, &raftlogv1.RetireBrain{Brain: uint32(f.num("brain", 1))})
+		return NewCommand(r, &raftlogv1.RetireBrain{
+			Brain: uint32(f.num("brain", 1)), ModuleDigest: x.digest(f["module"]),
+		})
 	}
 	return x.buildTask(verb, f, r)
 }

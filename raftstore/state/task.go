@@ -229,7 +229,7 @@ func (c *call) checkSetup(t *Task) *Error {
 	return nil
 }
 
-// resolveVersion finds the active version and the variant that the task runs.
+// resolveVersion finds the version, which is active or kept, and the variant that the task runs.
 func (c *call) resolveVersion(t *Task, m *raftlogv1.SubmitTask) *Error {
 	b, ok := c.brains[t.Brain]
 	if !ok || !b.InUse() {
@@ -241,7 +241,7 @@ func (c *call) resolveVersion(t *Task, m *raftlogv1.SubmitTask) *Error {
 	case i < 0:
 		return refuse(CodeUnknownModule, "module_digest", "slot %d has no version %s", t.Brain,
 			t.Module)
-	case b.Versions[i].State != ModuleActive:
+	case !b.Versions[i].State.inService():
 		return refuse(CodeModuleNotActive, "module_digest", "version %s of slot %d is %s",
 			t.Module, t.Brain, b.Versions[i].State)
 	case b.Versions[i].IsLanguage():

@@ -231,6 +231,8 @@ const (
 	ModuleDraining ModuleState = 4
 	// ModuleRemoved means that the version is out of service; its blobs may be forgotten.
 	ModuleRemoved ModuleState = 5
+	// ModuleKept means that the version is no longer active, but still takes the tasks that name it.
+	ModuleKept ModuleState = 6
 )
 
 // String returns the state's name.
@@ -246,9 +248,14 @@ func (m ModuleState) String() string {
 		return "draining"
 	case ModuleRemoved:
 		return "removed"
+	case ModuleKept:
+		return "kept"
 	}
 	return fmt.Sprintf("module_state_%d", uint8(m))
 }
+
+// inService reports whether a version in this state takes new tasks.
+func (m ModuleState) inService() bool { return m == ModuleActive || m == ModuleKept }
 
 // Variant is one combination of public arguments and the Program and Plan compiled for it.
 type Variant struct {

@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/hex"
 	"iter"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -21,18 +22,21 @@ type Asset = struct {
 	Final bool
 }
 
-// Assets returns the active version of each Brain, the newest collection of each library, the
-// seals, and the setup.
+// Assets returns each Brain with its versions in service, the newest collection of each library,
+// the seals, and the setup.
 func (v *View) Assets() []Asset {
 	var list []Asset
 	for _, b := range v.Brains() {
-		active, ok := b.Active()
-		if !ok {
-			continue
+		var blobs []abi.Digest
+		for _, version := range b.InService() {
+			blobs = append(blobs, version.Module)
+			// Versions often share their model.
+			if !version.Model.IsZero() && !slices.Contains(blobs, version.Model) {
+				blobs = append(append(blobs, version.Model), version.ModelParts...)
+			}
 		}
-		blobs := []abi.Digest{active.Module}
-		if !active.Model.IsZero() {
-			blobs = append(append(blobs, active.Model), active.ModelParts...)
+		if len(blobs) == 0 {
+			continue
 		}
 		list = append(list, Asset{
 			Kind: "brain", Name: b.Name, Slot: b.ID, Author: v.Owner(&b), Blobs: blobs,

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/home"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/phases"
@@ -202,6 +203,11 @@ func (e *examination) askSample(
 func askActive(
 	ctx context.Context, c *client.Client, name string, opts client.OpenOptions,
 ) (*client.Result, error) {
+	// If the Brain cannot be described, Open has the error.
+	if d, err := c.Describe(ctx, name); err == nil {
+		name = gateway.ActiveRef(name, d)
+	}
+
 	opts.Key = questionKey
 	b, err := c.Open(ctx, name, opts)
 	if p, _ := errors.AsType[client.Problem](err); p.Code == client.ProblemBrainChanged {

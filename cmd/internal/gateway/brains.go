@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
@@ -87,7 +89,7 @@ func (g *Gateway) Current(ctx context.Context, ref string) (*client.Brain, error
 	if err != nil {
 		return nil, err
 	}
-	d, err := g.client.Describe(ctx, ref)
+	d, err := g.describeToOpen(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +97,30 @@ func (g *Gateway) Current(ctx context.Context, ref string) (*client.Brain, error
 		return b, nil
 	}
 	return g.reopen(ctx, ref, b)
+}
+
+// describeToOpen describes the version that the gateway's options would open.
+func (g *Gateway) describeToOpen(ctx context.Context, ref string) (*client.Description, error) {
+	d, err := g.client.Describe(ctx, ref)
+	if err != nil || !g.options.Open.AcceptNew || strings.Contains(ref, "@") {
+		return d, err
+	}
+
+	// The client describes a pinned version that is kept, but AcceptNew opens the active one.
+	if active := ActiveRef(ref, d); active != ref {
+		return g.client.Describe(ctx, active)
+	}
+	return d, nil
+}
+
+// ActiveRef returns a reference to the active version of the Brain that was described under a name.
+// That is the name itself, unless the description is of a kept version.
+func ActiveRef(name string, d *client.Description) string {
+	active, err := abi.DigestFromBytes(d.Record().GetActiveModule())
+	if err != nil || active == d.Module() {
+		return name
+	}
+	return name + "@" + active.String()
 }
 
 // reopen replaces an outdated Brain, unless another call has done so.

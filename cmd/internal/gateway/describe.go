@@ -78,7 +78,7 @@ func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description
 			return nil, err
 		}
 	}
-	d, err := g.client.Describe(ctx, r.Name)
+	d, err := g.describeToOpen(ctx, r.Name)
 	if IsList(g.unlessList(ctx, r.Name, err)) {
 		return g.describeList(ctx, r.Name)
 	}

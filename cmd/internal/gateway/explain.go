@@ -75,8 +75,8 @@ func advise(e *Error, text string) string {
 			return text
 		}
 		return fmt.Sprintf("Brain %s now runs %s, not %s as at first use; review it with `cerberus "+
-			"brains %[1]s`, then accept it by asking once with `cerberus ask %[1]s REQUEST --accept-new`, "+
-			"using the same --home and --node", v["brain"], v["new"], v["old"])
+			"brains %[1]s@%[2]s`, then accept it by asking once with `cerberus ask %[1]s REQUEST "+
+			"--accept-new`, using the same --home and --node", v["brain"], v["new"], v["old"])
 	case client.ProblemPrice:
 		return text + "; " + again + "a higher price limit (--max-price), or ask the payer to raise " +
 			"that of the allowance"

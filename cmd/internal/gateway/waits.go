@@ -53,6 +53,8 @@ const (
 	WarningShortBlocks = "short_blocks"
 	// WarningFewControls is the code of the warning that a table has too few known rows.
 	WarningFewControls = "few_controls"
+	// WarningKeptVersion is the code of the notice that another version is active than the pinned one.
+	WarningKeptVersion = "kept_version"
 )
 
 // WarningOf returns the warning that an event of the client carries, if any.
@@ -64,6 +66,8 @@ func WarningOf(e client.Event) (Warning, bool) {
 		return Warning{Code: WarningShortBlocks, Text: e.Detail}, true
 	case phases.FewControls:
 		return Warning{Code: WarningFewControls, Text: e.Detail}, true
+	case phases.KeptVersion:
+		return Warning{Code: WarningKeptVersion, Text: e.Detail}, true
 	}
 	return Warning{}, false
 }

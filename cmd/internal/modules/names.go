@@ -74,6 +74,10 @@ func CheckVersionText(text string) error {
 func FindVersion(
 	ctx context.Context, c *client.Client, id abi.BrainID, text string,
 ) (Version, error) {
+	if digest, err := abi.ParseDigest(text); err == nil && id != 0 {
+		return Version{Brain: id, Module: digest}, nil // The cluster refuses one that it lacks.
+	}
+
 	brains, err := c.Brains(ctx)
 	if err != nil {
 		return Version{}, err

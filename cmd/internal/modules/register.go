@@ -12,26 +12,16 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Register uploads a module and its model as a version of the Brain in a slot, and activates it if
-// that is asked for. If the slot belongs to another Brain, the refusal names a free one.
+// Register uploads a module and its model as a version of the Brain in a slot. If the slot
+// belongs to another Brain, the refusal names a free one.
 func Register(
 	ctx context.Context, c *client.Client, id abi.BrainID, module []byte, model io.Reader,
-	activate bool,
 ) (*cerberusv1.ModuleVersion, error) {
 	version, err := c.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
 		return nil, fmt.Errorf("%w%s", err, slotAdvice(ctx, c, id, module))
 	}
-	if err != nil {
-		return nil, err
-	}
-
-	if activate {
-		if err := c.Activate(ctx, id, abi.SumDigest(module)); err != nil {
-			return nil, err
-		}
-	}
-	return version, nil
+	return version, err
 }
 
 // ModelWarnings describes the bytes of a module's model that belong to no tensor.

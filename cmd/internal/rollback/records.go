@@ -108,6 +108,10 @@ func brains(v *state.View) (list []record) {
 		value, activate := "no active version", ""
 		if active, ok := b.Active(); ok {
 			value, activate = "version "+active.Name+" "+active.Module.Short(), " --activate"
+			for _, kept := range b.InService()[1:] {
+				value += ", keeping " + kept.Name + " " + kept.Module.Short()
+				activate = " --activate --keep-previous"
+			}
 		}
 		list = append(list, record{
 			kind: kindBrain, name: b.Name, id: fmt.Sprint(b.ID), value: value,

@@ -28,13 +28,27 @@ func (r *Relay) response(v *state.View, p *poll) *cerberusv1.PollResponse {
 		out.Assignments = append(out.Assignments, assignment(v, pool, a))
 	}
 	brain, _ := v.Brain(pool.Brain)
-	active, _ := brain.Active()
-	for _, x := range active.Variants {
-		out.Plans = append(out.Plans, &cerberusv1.WorkPlan{
-			Module: active.Module[:], Arguments: x.Args.String(), Plan: x.Plan[:],
-		})
-	}
+	out.Plans = workPlans(&brain)
 	return out
+}
+
+// readyPlansMax is the number of derived Plans that a poll may list.
+const readyPlansMax = 256
+
+// workPlans lists the Plans that a bonded pool prepares. A worker lists them all in its polls, so
+// those of kept versions are left to other miners where a poll would have no room for them.
+func workPlans(brain *state.Brain) (plans []*cerberusv1.WorkPlan) {
+	for _, version := range brain.InService() {
+		if version.State == state.ModuleKept && len(plans)+len(version.Variants) > readyPlansMax {
+			continue
+		}
+		for _, x := range version.Variants {
+			plans = append(plans, &cerberusv1.WorkPlan{
+				Module: version.Module[:], Arguments: x.Args.String(), Plan: x.Plan[:],
+			})
+		}
+	}
+	return plans
 }
 
 func assignment(v *state.View, pool state.Pool, a state.Assignment) *cerberusv1.Assignment {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -40,6 +41,8 @@ type brainRow struct {
 	State        string `json:"state"`
 	Params       string `json:"params"`
 	Plans        int    `json:"plans"`
+	// LastTask is when the newest task of a kept version was submitted, if the cluster remembers one.
+	LastTask time.Time `json:"last_task,omitzero"`
 	// Quorum is how many validators have to agree about a proof.
 	Quorum uint32 `json:"verdict_quorum"`
 	// RenewsKeys is that of [gateway.Match].
@@ -61,7 +64,7 @@ func listBrains(env *cli.Env) func(*cobra.Command, []string) error {
 					Brain: b.GetNumber(), Name: b.GetName(), Version: v.GetVersion(),
 					Module: display.Digest(v.GetModuleDigest()), State: moduleState(v.GetState()),
 					Params: v.GetParams(), Plans: len(v.GetPlans()), Quorum: b.GetVerdictQuorum(),
-					slotRow: newSlotRow(b),
+					LastTask: lastTask(v), slotRow: newSlotRow(b),
 				})
 			}
 		}
@@ -83,6 +86,28 @@ func listBrains(env *cli.Env) func(*cobra.Command, []string) error {
 		}
 		return printBrains(env, rows)
 	})
+}
+
+func lastTask(v *cerberusv1.ModuleVersion) time.Time {
+	if v.GetLastTaskMs() == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(v.GetLastTaskMs()).UTC()
+}
+
+func (r brainRow) isKept() bool {
+	return r.State == moduleState(cerberusv1.ModuleState_MODULE_STATE_KEPT)
+}
+
+// lastTaskText tells whether a kept version is still in use.
+func (r brainRow) lastTaskText() string {
+	switch {
+	case !r.isKept():
+		return "-"
+	case r.LastTask.IsZero():
+		return "none known"
+	}
+	return r.LastTask.Format(time.RFC3339)
 }
 
 // withSeals adds seals to the listing of versions. In JSON, a seal without a slot has the number
@@ -108,7 +133,7 @@ func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
 	return rows
 }
 
-// printBrains shows prices and licences only where there are any.
+// printBrains shows prices, licences and the use of kept versions only where there are any.
 func printBrains(env *cli.Env, rows []brainRow) error {
 	headers := []string{"brain", "name", "version", "state", "params", "module"}
 	priced := slices.ContainsFunc(rows, func(r brainRow) bool { return r.Price != "" })
@@ -118,6 +143,10 @@ func printBrains(env *cli.Env, rows []brainRow) error {
 	}
 	if licensed {
 		headers = append(headers, "owner", "licence")
+	}
+	keeps := slices.ContainsFunc(rows, brainRow.isKept)
+	if keeps {
+		headers = append(headers, "last task")
 	}
 	t := cli.NewTable(headers...)
 	for _, r := range rows {
@@ -130,6 +159,9 @@ func printBrains(env *cli.Env, rows []brainRow) error {
 		}
 		if licensed {
 			cells = append(cells, r.Licence.owner(), r.Licence.text())
+		}
+		if keeps {
+			cells = append(cells, r.lastTaskText())
 		}
 
 		t.Row(cells...)

@@ -18,15 +18,22 @@ VERSION is the one in the manifest, or at least four digits from the start of
 the module's digest. A digest needs no BRAIN. If several modules match, the
 command lists them and changes nothing.
 
-The version that was active is removed. To return to it, register it again.`
+The version that was active is removed, which stops the clients that pinned it.
+To return to it, register it again. With --keep-previous, it stays available to
+them until you retire it, and you can activate it again. A Brain keeps at most
+three versions. Keeping needs cluster level 8.`
 
 func newActivate(env *cli.Env) *cobra.Command {
-	var number int
+	var (
+		number       int
+		keepPrevious bool
+	)
+
 	c := &cobra.Command{
 		Use:   "activate [BRAIN@]VERSION",
 		Short: "Select the version that new tasks run",
 		Long:  activateLong,
-		Example: "  cerberus brain activate greeting@1.1.0\n" +
+		Example: "  cerberus brain activate greeting@1.1.0 --keep-previous\n" +
 			"  cerberus brain activate greeting@9c1d",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
@@ -49,42 +56,75 @@ func newActivate(env *cli.Env) *cobra.Command {
 			}
 
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return activate(ctx, conn, id, version)
+				found, err := modules.FindVersion(ctx, conn.Client, id, version)
+				if err != nil {
+					return err
+				}
+				return activate(ctx, env, conn, found.Brain, found.Module, keepPrevious)
 			})(c, nil)
 		},
 	}
 
 	env.AddWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024, instead of BRAIN@")
+	addKeepPrevious(c, &keepPrevious)
 	return c
 }
 
-// activate activates a version of the Brain with a number, or of any Brain if that is 0.
-func activate(ctx context.Context, conn *cli.Conn, id abi.BrainID, version string) error {
-	if digest, err := abi.ParseDigest(version); err == nil && id != 0 {
-		return conn.Activate(ctx, id, digest)
-	}
+func addKeepPrevious(c *cobra.Command, keep *bool) {
+	c.Flags().BoolVar(keep, "keep-previous", false,
+		"go on offering the version that this one replaces")
+}
 
-	found, err := modules.FindVersion(ctx, conn.Client, id, version)
+// activate activates a version, and tells what became of the previous one.
+func activate(
+	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module abi.Digest,
+	keepPrevious bool,
+) error {
+	notice, err := modules.Activate(ctx, conn.Client, id, module, keepPrevious)
 	if err != nil {
 		return err
 	}
-	return conn.Activate(ctx, found.Brain, found.Module)
+
+	conn.Progress.Done()
+	return env.NoticeLine(notice)
 }
+
+const retireLong = `Retire takes all versions of BRAIN, a name or a number, out of service.
+
+With @VERSION, it retires only that one, which stops the clients that pinned it.
+VERSION is the one in the manifest, or at least four digits from the start of
+the module's digest. Another version must be active, and the cluster needs
+level 8.`
 
 func newRetire(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:     "retire BRAIN",
-		Short:   "Retire a Brain; its running tasks finish first",
-		Example: "  cerberus brain retire greeting\n  cerberus brain retire 9",
-		Args:    cobra.ExactArgs(1),
+		Use:   "retire BRAIN[@VERSION]",
+		Short: "Retire a Brain or a version; its running tasks finish first",
+		Long:  retireLong,
+		Example: "  cerberus brain retire greeting\n  cerberus brain retire 9\n" +
+			"  cerberus brain retire greeting@1.0.0",
+		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := env.FindBrain(c, args[0])
+			brain, version, single := strings.Cut(args[0], "@")
+			if err := modules.CheckVersionText(version); err != nil {
+				return err
+			}
+			id, err := env.FindBrain(c, brain)
 			if err != nil {
 				return err
 			}
+
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return conn.Retire(ctx, id)
+				if !single {
+					return conn.Retire(ctx, id)
+				}
+
+				found, err := modules.FindVersion(ctx, conn.Client, id, version)
+				if err != nil {
+					return err
+				}
+				return conn.RetireVersion(ctx, id, found.Module)
 			})(c, nil)
 		},
 	}

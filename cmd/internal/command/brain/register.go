@@ -18,22 +18,33 @@ or as a new version of a Brain that you own. It requires the author role, which
 an admin grants.
 
 Instead of a file, you can give a Brain's directory, which is built first, or
-name a Brain that ships with cerberus, such as sentiment.`
+name a Brain that ships with cerberus, such as sentiment.
+
+With --activate, the new version replaces the old one, and each client must
+accept it. With --keep-previous too, the old one stays available to the clients
+that pinned it; see "cerberus brain activate --help".`
+
+// activation is what becomes of a version once it is registered, and of the previous one.
+type activation struct{ activate, keepPrevious bool }
 
 func newRegister(env *cli.Env) *cobra.Command {
 	var (
-		number   int
-		model    string
-		activate bool
+		number int
+		model  string
+		then   activation
 	)
 
 	c := &cobra.Command{
 		Use:     "register (MODULE.wasm | DIR)",
 		Short:   "Register a module version under a Brain number",
 		Long:    registerLong,
-		Example: "  cerberus brain register greeting.wasm --activate",
+		Example: "  cerberus brain register greeting.wasm --activate --keep-previous",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
+			if then.keepPrevious && !then.activate {
+				return usage.Errorf("--keep-previous needs --activate")
+			}
+
 			var id abi.BrainID
 			if c.Flags().Changed("brain") {
 				if id, err = cli.BrainNumber(number); err != nil {
@@ -54,7 +65,7 @@ func newRegister(env *cli.Env) *cobra.Command {
 			defer func() { _ = weights.Close() }() // nothing was written
 
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return register(ctx, env, conn, id, module, weights, activate)
+				return register(ctx, env, conn, id, module, weights, then)
 			})(c, nil)
 		},
 	}
@@ -63,7 +74,8 @@ func newRegister(env *cli.Env) *cobra.Command {
 	c.Flags().IntVar(&number, "brain", 0,
 		"Brain number, 1 to 1024 (default: the Brain's own, or a free one)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
-	c.Flags().BoolVar(&activate, "activate", false, "also activate the version")
+	c.Flags().BoolVar(&then.activate, "activate", false, "also activate the version")
+	addKeepPrevious(c, &then.keepPrevious)
 	return c
 }
 
@@ -87,7 +99,7 @@ func moduleToRegister(
 // register registers a module under a number, or finds one if that is 0.
 func register(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module []byte, model io.Reader,
-	activate bool,
+	then activation,
 ) (err error) {
 	if id == 0 {
 		if id, err = modules.SlotOf(ctx, conn.Client, module); err != nil {
@@ -95,9 +107,16 @@ func register(
 		}
 	}
 
-	v, err := modules.Register(ctx, conn.Client, id, module, model, activate)
+	v, err := modules.Register(ctx, conn.Client, id, module, model)
 	if err != nil {
 		return err
+	}
+
+	digest := abi.SumDigest(module)
+	if then.activate {
+		if err := activate(ctx, env, conn, id, digest, then.keepPrevious); err != nil {
+			return err
+		}
 	}
 
 	conn.Progress.Done()
@@ -108,15 +127,14 @@ func register(
 		return err
 	}
 
-	digest := abi.SumDigest(module)
 	if env.JSON {
 		return env.PrintJSON(modules.Registration{
-			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: activate,
+			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: then.activate,
 		})
 	}
 
 	state := ""
-	if activate {
+	if then.activate {
 		state = ", active"
 	}
 	if v.GetParams() == abi.ParamsMasked {

@@ -237,6 +237,8 @@ func (s *Server) logEvents(m *model) func(client.Event) {
 			if s.logDue(e.Phase, m.Name) {
 				s.config.Log.Warn("a member is overdue", "model", m.Name, "cause", e.Detail)
 			}
+		case phases.KeptVersion:
+			s.config.Log.Warn("another version is active", "model", m.Name, "text", e.Detail)
 		default:
 			if w, ok := gateway.WarningOf(e); ok {
 				s.config.Log.Warn("a warning about a block", "code", w.Code, "text", w.Text)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -62,13 +63,17 @@ func (s *Server) describe(ctx context.Context, name string) (schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.ask.mu.Lock()
-	defer s.ask.mu.Unlock()
-	if s.ask.described == nil || len(s.ask.described) > abi.BrainsMax {
-		s.ask.described = make(map[abi.Digest]*client.Description)
-	}
-	s.ask.described[d.Module()] = d
+	s.ask.remember(d)
 	return d, nil
+}
+
+func (a *asking) remember(d *client.Description) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.described == nil || len(a.described) > abi.BrainsMax {
+		a.described = make(map[abi.Digest]*client.Description)
+	}
+	a.described[d.Module()] = d
 }
 
 // known returns a Brain that was described before, or nil.
@@ -94,8 +99,22 @@ func (s *Server) learn(ctx context.Context, brains []*cerberusv1.Brain) {
 	var all sync.WaitGroup
 	for _, b := range brains[:min(len(brains), titlesMax)] {
 		if s.ask.known(b) == nil {
-			all.Go(func() { _, _ = s.describe(ctx, b.GetName()) }) // without it there is the name
+			all.Go(func() { s.learnActive(ctx, b.GetName()) })
 		}
 	}
 	all.Wait()
+}
+
+// learnActive caches the description of the active version, which lists show even if the user stays
+// with a kept one. After an error they show the Brain's name.
+func (s *Server) learnActive(ctx context.Context, name string) {
+	d, err := s.client.Describe(ctx, name)
+	if err != nil {
+		return
+	}
+	if active := gateway.ActiveRef(name, d); active != name {
+		_, _ = s.describe(ctx, active)
+		return
+	}
+	s.ask.remember(d)
 }

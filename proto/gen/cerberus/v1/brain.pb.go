@@ -31,6 +31,8 @@ const (
 	ModuleState_MODULE_STATE_ACTIVE      ModuleState = 3
 	ModuleState_MODULE_STATE_DRAINING    ModuleState = 4
 	ModuleState_MODULE_STATE_REMOVED     ModuleState = 5
+	// No longer active, but it still takes the tasks that name its digest. From cluster level 8.
+	ModuleState_MODULE_STATE_KEPT ModuleState = 6
 )
 
 // Enum value maps for ModuleState.
@@ -42,6 +44,7 @@ var (
 		3: "MODULE_STATE_ACTIVE",
 		4: "MODULE_STATE_DRAINING",
 		5: "MODULE_STATE_REMOVED",
+		6: "MODULE_STATE_KEPT",
 	}
 	ModuleState_value = map[string]int32{
 		"MODULE_STATE_UNSPECIFIED": 0,
@@ -50,6 +53,7 @@ var (
 		"MODULE_STATE_ACTIVE":      3,
 		"MODULE_STATE_DRAINING":    4,
 		"MODULE_STATE_REMOVED":     5,
+		"MODULE_STATE_KEPT":        6,
 	}
 )
 
@@ -163,7 +167,10 @@ type ModuleVersion struct {
 	RegisteredMs int64                  `protobuf:"varint,9,opt,name=registered_ms,json=registeredMs,proto3" json:"registered_ms,omitempty"`
 	Plans        []*PlanRef             `protobuf:"bytes,10,rep,name=plans,proto3" json:"plans,omitempty"`
 	// Tasks of this version that have not ended.
-	OpenTasks     uint64 `protobuf:"varint,11,opt,name=open_tasks,json=openTasks,proto3" json:"open_tasks,omitempty"`
+	OpenTasks uint64 `protobuf:"varint,11,opt,name=open_tasks,json=openTasks,proto3" json:"open_tasks,omitempty"`
+	// When the newest task of a kept version was submitted. It is 0 if the cluster remembers no such
+	// task, and for other versions.
+	LastTaskMs    int64 `protobuf:"varint,12,opt,name=last_task_ms,json=lastTaskMs,proto3" json:"last_task_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -271,6 +278,13 @@ func (x *ModuleVersion) GetPlans() []*PlanRef {
 func (x *ModuleVersion) GetOpenTasks() uint64 {
 	if x != nil {
 		return x.OpenTasks
+	}
+	return 0
+}
+
+func (x *ModuleVersion) GetLastTaskMs() int64 {
+	if x != nil {
+		return x.LastTaskMs
 	}
 	return 0
 }
@@ -573,9 +587,12 @@ func (x *RegisterModuleResponse) GetVersion() *ModuleVersion {
 }
 
 type ActivateModuleRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brain         uint32                 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
-	ModuleDigest  []byte                 `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Brain        uint32                 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
+	ModuleDigest []byte                 `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	// Keeps the version that was active in service. It needs cluster level 8. Check the level first,
+	// because older nodes ignore the field.
+	KeepPrevious  bool `protobuf:"varint,3,opt,name=keep_previous,json=keepPrevious,proto3" json:"keep_previous,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -624,6 +641,13 @@ func (x *ActivateModuleRequest) GetModuleDigest() []byte {
 	return nil
 }
 
+func (x *ActivateModuleRequest) GetKeepPrevious() bool {
+	if x != nil {
+		return x.KeepPrevious
+	}
+	return false
+}
+
 type ActivateModuleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -661,8 +685,11 @@ func (*ActivateModuleResponse) Descriptor() ([]byte, []int) {
 }
 
 type RetireBrainRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brain         uint32                 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Brain uint32                 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
+	// If set, only this version is retired. It must not be the active one, and needs cluster level 8.
+	// Check the level first, because older nodes ignore the field and retire the whole Brain.
+	ModuleDigest  []byte `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -702,6 +729,13 @@ func (x *RetireBrainRequest) GetBrain() uint32 {
 		return x.Brain
 	}
 	return 0
+}
+
+func (x *RetireBrainRequest) GetModuleDigest() []byte {
+	if x != nil {
+		return x.ModuleDigest
+	}
+	return nil
 }
 
 type RetireBrainResponse struct {
@@ -1290,7 +1324,7 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\vplan_digest\x18\x03 \x01(\fR\n" +
 	"planDigest\x12\x1d\n" +
 	"\n" +
-	"needs_keys\x18\x04 \x01(\bR\tneedsKeys\"\x85\x03\n" +
+	"needs_keys\x18\x04 \x01(\bR\tneedsKeys\"\xa7\x03\n" +
 	"\rModuleVersion\x12#\n" +
 	"\rmodule_digest\x18\x01 \x01(\fR\fmoduleDigest\x12!\n" +
 	"\fmodule_bytes\x18\x02 \x01(\x03R\vmoduleBytes\x12!\n" +
@@ -1305,7 +1339,9 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\x05plans\x18\n" +
 	" \x03(\v2\x14.cerberus.v1.PlanRefR\x05plans\x12\x1d\n" +
 	"\n" +
-	"open_tasks\x18\v \x01(\x04R\topenTasks\"\xb5\x02\n" +
+	"open_tasks\x18\v \x01(\x04R\topenTasks\x12 \n" +
+	"\flast_task_ms\x18\f \x01(\x03R\n" +
+	"lastTaskMs\"\xb5\x02\n" +
 	"\x05Brain\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x126\n" +
@@ -1330,15 +1366,17 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\x12,\n" +
 	"\rmodule_digest\x18\x02 \x01(\fB\a\xbaH\x04z\x02h R\fmoduleDigest\"N\n" +
 	"\x16RegisterModuleResponse\x124\n" +
-	"\aversion\x18\x01 \x01(\v2\x1a.cerberus.v1.ModuleVersionR\aversion\"g\n" +
+	"\aversion\x18\x01 \x01(\v2\x1a.cerberus.v1.ModuleVersionR\aversion\"\x8c\x01\n" +
 	"\x15ActivateModuleRequest\x12 \n" +
 	"\x05brain\x18\x01 \x01(\rB\n" +
 	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\x12,\n" +
-	"\rmodule_digest\x18\x02 \x01(\fB\a\xbaH\x04z\x02h R\fmoduleDigest\"\x18\n" +
-	"\x16ActivateModuleResponse\"6\n" +
+	"\rmodule_digest\x18\x02 \x01(\fB\a\xbaH\x04z\x02h R\fmoduleDigest\x12#\n" +
+	"\rkeep_previous\x18\x03 \x01(\bR\fkeepPrevious\"\x18\n" +
+	"\x16ActivateModuleResponse\"d\n" +
 	"\x12RetireBrainRequest\x12 \n" +
 	"\x05brain\x18\x01 \x01(\rB\n" +
-	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\"\x15\n" +
+	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\x12,\n" +
+	"\rmodule_digest\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18 R\fmoduleDigest\"\x15\n" +
 	"\x13RetireBrainResponse\"i\n" +
 	"\x15SetBrainQuorumRequest\x12 \n" +
 	"\x05brain\x18\x01 \x01(\rB\n" +
@@ -1373,14 +1411,15 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\n" +
 	"UsualTimes\x12\x1b\n" +
 	"\tresult_ms\x18\x01 \x01(\x03R\bresultMs\x12\x19\n" +
-	"\bproof_ms\x18\x02 \x01(\x03R\aproofMs*\xaf\x01\n" +
+	"\bproof_ms\x18\x02 \x01(\x03R\aproofMs*\xc6\x01\n" +
 	"\vModuleState\x12\x1c\n" +
 	"\x18MODULE_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15MODULE_STATE_UPLOADED\x10\x01\x12\x19\n" +
 	"\x15MODULE_STATE_VERIFIED\x10\x02\x12\x17\n" +
 	"\x13MODULE_STATE_ACTIVE\x10\x03\x12\x19\n" +
 	"\x15MODULE_STATE_DRAINING\x10\x04\x12\x18\n" +
-	"\x14MODULE_STATE_REMOVED\x10\x052\x93\x04\n" +
+	"\x14MODULE_STATE_REMOVED\x10\x05\x12\x15\n" +
+	"\x11MODULE_STATE_KEPT\x10\x062\x93\x04\n" +
 	"\fBrainService\x12Y\n" +
 	"\x0eRegisterModule\x12\".cerberus.v1.RegisterModuleRequest\x1a#.cerberus.v1.RegisterModuleResponse\x12Y\n" +
 	"\x0eActivateModule\x12\".cerberus.v1.ActivateModuleRequest\x1a#.cerberus.v1.ActivateModuleResponse\x12P\n" +

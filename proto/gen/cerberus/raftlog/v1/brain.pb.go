@@ -297,13 +297,16 @@ func (x *RegisterModule) GetModelParts() [][]byte {
 	return nil
 }
 
-// ActivateModule makes a verified or draining version the active one.
+// ActivateModule makes a verified, kept or draining version the active one.
 type ActivateModule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The slot.
 	Brain uint32 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
 	// Which of its versions.
-	ModuleDigest  []byte `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	ModuleDigest []byte `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	// Keeps the version that was active in service, instead of draining it. A Brain keeps at most
+	// three versions, and none of a language Brain.
+	KeepPrevious  bool `protobuf:"varint,3,opt,name=keep_previous,json=keepPrevious,proto3" json:"keep_previous,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -352,11 +355,20 @@ func (x *ActivateModule) GetModuleDigest() []byte {
 	return nil
 }
 
+func (x *ActivateModule) GetKeepPrevious() bool {
+	if x != nil {
+		return x.KeepPrevious
+	}
+	return false
+}
+
 // RetireBrain takes a Brain out of service; its slot is free when its last task ends.
 type RetireBrain struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The slot.
-	Brain         uint32 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
+	Brain uint32 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
+	// If set, only this version is drained. It must not be the active one.
+	ModuleDigest  []byte `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,6 +408,13 @@ func (x *RetireBrain) GetBrain() uint32 {
 		return x.Brain
 	}
 	return 0
+}
+
+func (x *RetireBrain) GetModuleDigest() []byte {
+	if x != nil {
+		return x.ModuleDigest
+	}
+	return nil
 }
 
 // SetBrainQuorum sets how many validators have to agree about proofs of this Brain's tasks.
@@ -483,12 +502,14 @@ const file_cerberus_raftlog_v1_brain_proto_rawDesc = "" +
 	"\aversion\x18\t \x01(\tR\aversion\x12%\n" +
 	"\vmodel_parts\x18\n" +
 	" \x03(\fB\x04\xa0\xbb\x18\x05R\n" +
-	"modelParts\"K\n" +
+	"modelParts\"v\n" +
 	"\x0eActivateModule\x12\x14\n" +
 	"\x05brain\x18\x01 \x01(\rR\x05brain\x12#\n" +
-	"\rmodule_digest\x18\x02 \x01(\fR\fmoduleDigest\"#\n" +
+	"\rmodule_digest\x18\x02 \x01(\fR\fmoduleDigest\x12)\n" +
+	"\rkeep_previous\x18\x03 \x01(\bB\x04\xa0\xbb\x18\bR\fkeepPrevious\"N\n" +
 	"\vRetireBrain\x12\x14\n" +
-	"\x05brain\x18\x01 \x01(\rR\x05brain\"M\n" +
+	"\x05brain\x18\x01 \x01(\rR\x05brain\x12)\n" +
+	"\rmodule_digest\x18\x02 \x01(\fB\x04\xa0\xbb\x18\bR\fmoduleDigest\"M\n" +
 	"\x0eSetBrainQuorum\x12\x14\n" +
 	"\x05brain\x18\x01 \x01(\rR\x05brain\x12%\n" +
 	"\x0everdict_quorum\x18\x02 \x01(\rR\rverdictQuorumBKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"

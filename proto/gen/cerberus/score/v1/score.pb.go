@@ -406,7 +406,8 @@ type Result struct {
 	Label string `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
 	// The numbers of the answer by name, such as the probability of each class.
 	Scores map[string]float64 `protobuf:"bytes,3,rep,name=scores,proto3" json:"scores,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
-	// How far encryption can have moved each score. A score without an entry has no stated error.
+	// How far encryption can have moved each score. For some Brains, it also covers their own
+	// difference from the exact formula. A score without an entry has no stated error.
 	StatedErrors map[string]float64 `protobuf:"bytes,4,rep,name=stated_errors,json=statedErrors,proto3" json:"stated_errors,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	// Whether the label is the same for all scores within their stated errors.
 	LabelSettled bool `protobuf:"varint,5,opt,name=label_settled,json=labelSettled,proto3" json:"label_settled,omitempty"`

@@ -59,7 +59,7 @@ type BrainServiceClient interface {
 	RegisterModule(context.Context, *v1.RegisterModuleRequest) (*v1.RegisterModuleResponse, error)
 	// Makes a registered version the active one, atomically; running tasks keep theirs.
 	ActivateModule(context.Context, *v1.ActivateModuleRequest) (*v1.ActivateModuleResponse, error)
-	// Takes the active version out of service; running tasks end first.
+	// Takes a Brain, or one of its versions, out of service; running tasks end first.
 	RetireBrain(context.Context, *v1.RetireBrainRequest) (*v1.RetireBrainResponse, error)
 	// Sets how many validators have to agree about the proofs of a Brain's tasks. Signed by its
 	// author or an admin.
@@ -194,7 +194,7 @@ type BrainServiceHandler interface {
 	RegisterModule(context.Context, *v1.RegisterModuleRequest) (*v1.RegisterModuleResponse, error)
 	// Makes a registered version the active one, atomically; running tasks keep theirs.
 	ActivateModule(context.Context, *v1.ActivateModuleRequest) (*v1.ActivateModuleResponse, error)
-	// Takes the active version out of service; running tasks end first.
+	// Takes a Brain, or one of its versions, out of service; running tasks end first.
 	RetireBrain(context.Context, *v1.RetireBrainRequest) (*v1.RetireBrainResponse, error)
 	// Sets how many validators have to agree about the proofs of a Brain's tasks. Signed by its
 	// author or an admin.

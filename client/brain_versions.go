@@ -1,0 +1,157 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/internal/phases"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// ActivateKeepingPrevious is like [Client.Activate], but the version that was active stays in
+// service for the clients that pinned it, until [Client.RetireVersion]. A Brain keeps at most three
+// versions, and a language Brain none. It needs cluster level 8.
+func (c *Client) ActivateKeepingPrevious(
+	ctx context.Context, number abi.BrainID, module abi.Digest,
+) error {
+	if err := c.needKeptVersions(ctx, "keeping the previous version"); err != nil {
+		return err
+	}
+	_, err := c.brains.ActivateModule(ctx, &cerberusv1.ActivateModuleRequest{
+		Brain: uint32(number), ModuleDigest: module[:], KeepPrevious: true,
+	})
+	return base.WrapRPC("activate module", err)
+}
+
+// RetireVersion takes one version of a Brain out of service; its running tasks finish first.
+// Another version must be active. It needs cluster level 8.
+func (c *Client) RetireVersion(ctx context.Context, number abi.BrainID, module abi.Digest) error {
+	if err := c.needKeptVersions(ctx, "retiring a single version"); err != nil {
+		return err
+	}
+	_, err := c.brains.RetireBrain(ctx, &cerberusv1.RetireBrainRequest{
+		Brain: uint32(number), ModuleDigest: module[:],
+	})
+	return base.WrapRPC("retire version", err)
+}
+
+// needKeptVersions checks the cluster's level. The node cannot be left to do so: an older one would
+// ignore the new field, and withdraw the previous version or retire the whole Brain.
+func (c *Client) needKeptVersions(ctx context.Context, action string) error {
+	conn, err := c.connect(ctx, false)
+	if err != nil {
+		return err
+	}
+	if has := conn.status.GetLevel(); has < level.KeptVersions {
+		return fmt.Errorf("%w: the cluster has level %d, and %s needs level %d: upgrade all nodes and "+
+			"run `cerberus cluster upgrade`", ErrRefused, has, action, level.KeptVersions)
+	}
+	return nil
+}
+
+// found holds a node's record of a Brain and the selected version.
+type found struct {
+	*cerberusv1.GetBrainResponse
+
+	version *cerberusv1.ModuleVersion
+	module  abi.Digest
+}
+
+// lookUp asks the node for a Brain, and refuses a pin that is neither active nor kept.
+func (c *Client) lookUp(ctx context.Context, name string, pin *abi.Digest) (*found, error) {
+	resp, err := c.brains.GetBrain(ctx, brainKey(name))
+	if err != nil {
+		return nil, base.WrapRPC("find Brain "+name, err)
+	}
+	if err := sameBrain(name, resp.GetBrain()); err != nil {
+		return nil, err
+	}
+	if pin != nil {
+		if kept := findKept(resp, *pin); kept != nil {
+			return kept, nil
+		}
+	}
+
+	version, err := selectVersion(resp.GetBrain(), pin)
+	if err != nil {
+		return nil, err
+	}
+	digest, err := abi.DigestFromBytes(version.GetModuleDigest())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
+	}
+	return &found{resp, version, digest}, nil
+}
+
+// selectVersion returns the active version, and refuses a pin that is not the active one.
+func selectVersion(brain *cerberusv1.Brain, pin *abi.Digest) (*cerberusv1.ModuleVersion, error) {
+	name, active := base.Clean(brain.GetName()), brain.GetActiveModule()
+	if len(active) == 0 {
+		return nil, fmt.Errorf("%w: Brain %s has no active version", ErrRefused, name)
+	}
+	for _, v := range brain.GetVersions() {
+		if !bytes.Equal(v.GetModuleDigest(), active) {
+			continue
+		}
+		if pin != nil && !bytes.Equal(active, pin[:]) {
+			return nil, fmt.Errorf("%w: Brain %s runs sha256:%.32x, %w %s, which its author does not "+
+				"offer; review the active version, then name its digest instead", ErrRefused, name, active,
+				ErrNotPinned, pin)
+		}
+		return v, nil
+	}
+	return nil, fmt.Errorf("%w: the node lists no version %.32x of Brain %s", ErrVerification,
+		active, name)
+}
+
+// findKept selects a module if the Brain keeps it, and returns nil otherwise. The result lacks the
+// response's manifest and texts, because they describe the active version.
+func findKept(resp *cerberusv1.GetBrainResponse, module abi.Digest) *found {
+	for _, v := range resp.GetBrain().GetVersions() {
+		if isKept(v) && bytes.Equal(v.GetModuleDigest(), module[:]) {
+			record := &cerberusv1.GetBrainResponse{Brain: resp.GetBrain(), Usual: resp.GetUsual()}
+			return &found{record, v, module}
+		}
+	}
+	return nil
+}
+
+func isKept(v *cerberusv1.ModuleVersion) bool {
+	return v.GetState() == cerberusv1.ModuleState_MODULE_STATE_KEPT
+}
+
+// preferPinned returns the version that was pinned at first use if the Brain keeps it, and
+// otherwise the active one.
+func (c *Client) preferPinned(cluster, ref string, active *found) *found {
+	pins, err := c.Pins()
+	if err != nil {
+		return active // The check of the pin reports it, before any question is sent.
+	}
+	if pinned, seen := pins.Brains[cluster+"/"+ref]; seen {
+		if kept := findKept(active.GetBrainResponse, pinned); kept != nil {
+			return kept
+		}
+	}
+	return active
+}
+
+// noticeKept tells that a kept version was selected. It does so once for each active version, since
+// a server looks its Brains up again and again.
+func (c *Client) noticeKept(ctx context.Context, ref string, f *found) {
+	if !isKept(f.version) {
+		return
+	}
+
+	active := fmt.Sprintf("%s@sha256:%.32x", ref, f.GetBrain().GetActiveModule())
+	if _, told := c.keptNotices.LoadOrStore(f.module.String()+active, true); told {
+		return
+	}
+	c.event(ctx, Event{Phase: phases.KeptVersion, Detail: fmt.Sprintf("%s has a new active version; "+
+		"you stay with the pinned %s until its author retires it. Review the new one with `cerberus "+
+		"brains %s`, then switch with --accept-new, or by its digest if you name one", ref,
+		base.Clean(f.version.GetVersion()), active)})
+}

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host"
+	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// buildMood writes the Brain mood as VERSION.wasm, and returns its digest.
+func (r *restoreRig) buildMood(version string) string {
+	manifest, err := os.ReadFile("testdata/brain/mood/manifest.json")
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.write("manifest.json", strings.Replace(string(manifest), "1.0.0", version, 1))
+	r.do("brain build --manifest ./manifest.json --out ./" + version + ".wasm --module " +
+		filepath.Join(brains(r.t).dir, "mood.wasm"))
+
+	module, err := os.ReadFile(filepath.Join(r.dir, version+".wasm"))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return abi.SumDigest(module).String()
+}
+
+// tells runs a command line, and checks its exit code and standard error, which it returns.
+func (r *restoreRig) tells(code int, line, pattern string) string {
+	r.t.Helper()
+	_, stderr, got := r.run(r.args(line)...)
+	if got != code || !regexp.MustCompile(pattern).MatchString(stderr) {
+		r.t.Fatalf("cerberus %s: want exit code %d and %q, got %d and\n%s", line, code, pattern, got,
+			stderr)
+	}
+	return stderr
+}
+
+// serveMood starts a server, and returns a function that expects a text in the reply to a call.
+func (r *restoreRig) serveMood() func(want string) {
+	cmd := exec.CommandContext(r.t.Context(), "cerberus", "serve", "mood", "--json", "--listen",
+		"127.0.0.1:0", "--home", r.home, "--node", r.nodes[0].URL)
+	cmd.Env, cmd.Stderr = append(os.Environ(), "CERBERUS_API_KEY=key"), r.t.Output()
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.t.Cleanup(func() { _ = cmd.Wait() }) // The end of the test kills it.
+
+	var at struct {
+		URL string `json:"url"`
+	}
+	if err := json.NewDecoder(out).Decode(&at); err != nil {
+		r.t.Fatal(err)
+	}
+
+	return func(want string) {
+		r.t.Helper()
+		req, _ := http.NewRequestWithContext(r.t.Context(), http.MethodPost, at.URL+"/invocations",
+			strings.NewReader("text\na joy\n"))
+		req.Header = http.Header{"Authorization": {"Bearer key"}, "Content-Type": {"text/csv"}}
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		defer func() { _ = resp.Body.Close() }()
+
+		if body, err := io.ReadAll(resp.Body); err != nil || !strings.Contains(string(body), want) {
+			r.t.Fatalf("want %q, got status %d: %s, %v", want, resp.StatusCode, body, err)
+		}
+	}
+}
+
+// A pinned server survives an update and a restored backup, and stops when its version is retired.
+func TestKeptVersion(t *testing.T) {
+	t.Parallel()
+	brains(t)
+	r := &restoreRig{newPatient(t, hosttest.Start(t, time.Now, nil)), t.TempDir()}
+	first, second := r.buildMood("1.0.0"), r.buildMood("2.0.0")
+
+	r.tells(exitUsage, "brain register ./1.0.0.wasm --keep-previous", "needs --activate")
+	r.tells(exitOK, "brain register ./1.0.0.wasm --activate", "^$")
+	score := r.serveMood()
+	score("cheerful")
+
+	update := r.tells(exitOK, "brain register ./2.0.0.wasm --activate --keep-previous",
+		"version 1.0.0 .* stays available")
+	score("cheerful")
+	r.do("brain list", `1.0.0 +kept .* \d{4}-.*Z\n`, "2.0.0 +active")
+	r.tells(exitOK, "ask mood joy", "new active version.* pinned 1.0.0 .*brains mood@"+second)
+	r.do("brains mood --json --home ./newcomer", second)
+
+	r.do("backup save ./backup")
+	r.do("brain retire mood@1.0.0")
+	r.do("backup restore ./backup --yes", "keeping 1.0.0")
+	score("cheerful")
+
+	// A rollback needs no registration.
+	r.do("brain activate mood@1.0.0 --keep-previous")
+	r.do("brain list", "1.0.0 +active", "2.0.0 +kept .* none known")
+	r.tells(exitRefused, "brain retire mood@1.0.0", "Activate another version first")
+	r.do("brain activate mood@2.0.0 --keep-previous")
+
+	r.follow(update, "until", "")
+	score("which its author does not offer")
+	r.tells(exitRefused, "ask mood@"+first+" joy", "does not offer")
+	r.tells(exitRefused, "ask mood joy", "retry with --accept-new\n")
+
+	// The advice of the warning brings a withdrawn version back.
+	r.do("brains mood --accept-new")
+	warning := r.tells(exitOK, "brain register ./1.0.0.wasm --activate",
+		"warning: version 2.0.0 .* is withdrawn")
+	r.follow(warning, "To undo", "./2.0.0.wasm")
+	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
+}
+
+// An older node would ignore the new fields, so the client must refuse before it sends them.
+func TestKeptVersionsNeedTheirLevel(t *testing.T) {
+	t.Parallel()
+	node := hosttest.Start(t, time.Now, func(o *host.Options) {
+		o.LevelsBehind = state.Level - level.KeptVersions + 1
+	})
+
+	p, version := newPatient(t, node), "1@"+abi.Digest{1}.String()
+	const fix = "needs level 8: upgrade all nodes and run `cerberus cluster upgrade`"
+	p.refused(fix, "brain", "activate", version, "--keep-previous")
+	p.refused(fix, "brain", "retire", version)
+}

@@ -1,0 +1,61 @@
+package state
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+// keptScript has what came with level 8. It leaves m1 kept and in use, m2 removed and m3 active.
+const keptScript = `bootstrap by=n1 cluster=test admin=alice node=n1
+raise by=alice level=8
+role by=alice who=bob role=author
+role by=alice who=dora role=client
+blob by=n1 name=program kind=program
+blob by=n1 name=plan kind=plan
+blob by=dora name=in kind=ciphertext
+blob by=bob name=m1 kind=module
+blob by=bob name=m2 kind=module
+blob by=bob name=m3 kind=module
+register by=bob name=risk module=m1
+register by=bob name=risk module=m2
+register by=bob name=risk module=m3
+activate by=bob module=m1
+activate by=bob module=m2 keep=yes
+activate by=bob module=m3 keep=yes
+retire by=bob module=m2
+at ms=2000
+submit by=dora task=t1 module=m1 input=in
+`
+
+func TestKeptVersionsInTheView(t *testing.T) {
+	v := goldenStateOf(t, keptScript).View()
+	kept, active := abi.SumDigest([]byte("m1")), abi.SumDigest([]byte("m3"))
+
+	if got := v.Assets(); len(got) != 1 || !slices.Equal(got[0].Blobs, []abi.Digest{active, kept}) {
+		t.Errorf("want the blobs of the active and the kept version, got %+v", got)
+	}
+	if used, idle := v.LastTaskMS(1, kept), v.LastTaskMS(1, active); used != 2000 || idle != 0 {
+		t.Errorf("the last tasks are at %d and %d, want 2000 and 0", used, idle)
+	}
+}
+
+func TestKeptVersionsAreChecked(t *testing.T) {
+	for name, spoil := range map[string]func(*State, *Brain){
+		"level 7":           func(s *State, _ *Brain) { s.level = 7 },
+		"no active version": func(_ *State, b *Brain) { b.Versions[2].State = ModuleVerified },
+		"a language Brain": func(_ *State, b *Brain) {
+			b.Versions[0].Params, b.Versions[0].Variants = abi.ParamsMasked, nil
+		},
+		"four versions": func(_ *State, b *Brain) {
+			b.Versions = append(b.Versions, b.Versions[0], b.Versions[0], b.Versions[0])
+		},
+	} {
+		s := goldenStateOf(t, keptScript)
+		spoil(s, s.brains[1])
+		if s.checkKept(s.brains[1]) == nil {
+			t.Errorf("%s: the state is accepted", name)
+		}
+	}
+}
