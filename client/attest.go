@@ -88,6 +88,9 @@ type Attestation struct {
 	HonestBits int `json:"honest_bits"`
 	// Members is the number of members that signed the answer of a sealed Brain.
 	Members int `json:"members,omitempty"`
+	// Bundle is the argument of [Client.ExportBundle]. It is set if the call that asked has verified
+	// the proof.
+	Bundle abi.Digest `json:"-"`
 }
 
 // String describes the attestation for display. It includes the setup's kind for a verified proof,
@@ -269,6 +272,7 @@ func (b *Brain) attested(
 		return nil, err
 	}
 	r.Attestation, s.evidence.bounds = verified(report), provenBounds(report.Noise)
+	r.Attestation.Bundle = abi.SumDigest(raw)
 	// The record is unsigned, and may describe an earlier run.
 	said := report.Statement.Signed
 	r.Engine, r.Gas = base.Clean(said.Engine), uint64(said.Gas)

@@ -69,6 +69,11 @@ type OpenOptions struct {
 	LimitKeyUse bool
 	// Garbled chooses between the protocols of sealed exact trees. Empty means [GarbledAuto].
 	Garbled GarbledMode
+	// Shareable lets the answers of a public Brain be passed on together with their proofs, which
+	// could otherwise reveal the secret key. It implies [AttestWait]. Scores are rounded to their
+	// proven error before decode sees them, which widens that error by half, and keys are renewed.
+	// [Brain.Submit] and journals are refused. See [Client.ExportBundle].
+	Shareable bool
 }
 
 // Brain is one Brain at one module version, checked and ready to be asked. It is safe for
@@ -94,6 +99,7 @@ type Brain struct {
 	price     string
 	payment   Payment
 	outsource bool
+	shareable bool
 	wallet    *voucher.Wallet
 	usual     Usual
 
@@ -193,7 +199,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		level: status.status.GetLevel(), outsource: opts.Outsource,
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
 		wallet: c.newWallet(opts.Payment), mu: ctxmutex.New(), plans: make(map[planKey]*derived),
-		again: repeater{Mutex: ctxmutex.New()},
+		again: repeater{Mutex: ctxmutex.New()}, shareable: opts.Shareable,
 	}
 	if s != nil {
 		return b.openSealed(ctx, s, opts, pin != nil)
@@ -202,6 +208,9 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		return nil, notGarbledError(b.name)
 	}
 	if err := b.load(ctx); err != nil {
+		return nil, err
+	}
+	if err := b.checkShareable(ctx); err != nil {
 		return nil, err
 	}
 	if err := b.resolveAttest(); err != nil {

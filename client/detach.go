@@ -44,7 +44,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	defer b.client.closing(ctx, &err)
 	err = b.unlessSealed("its questions are calls to its members, which store no answer; ask " +
 		"without --detach")
-	if err := cmp.Or(err, b.agreed()); err != nil {
+	if err := cmp.Or(err, b.agreed(), b.unlessShareable("a detached question")); err != nil {
 		return nil, err
 	}
 	if b.outsource {

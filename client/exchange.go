@@ -28,6 +28,8 @@ type sending struct {
 	detached bool
 	// single means that the task answers one request.
 	single bool
+	// renewed is the key of a shareable task. It is zero for the stored key.
+	renewed keyring.Order
 
 	// send sets the remaining fields.
 	keys   *keyring.Keys
@@ -56,7 +58,11 @@ func (b *Brain) send(
 	}
 	watch.Skip()
 
-	if s.keys, err = b.keysFor(ctx, s.plan); err != nil {
+	order := s.renewed
+	if !order.Renewed() {
+		order = b.keyOrder(s.plan)
+	}
+	if s.keys, err = b.client.keyring.Load(ctx, order); err != nil {
 		return nil, err
 	}
 	watch.Lap(&r.Timings.Keygen)

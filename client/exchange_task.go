@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
+	"github.com/cerberus-host/cerberus/client/internal/keyring"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/hostcall"
@@ -49,9 +50,9 @@ func (b *Brain) runTask(
 	if err != nil {
 		return nil, err
 	}
-	if o.many && len(requests) > d.places() {
+	if o.many && len(requests) > b.places(d, args) {
 		return nil, fmt.Errorf("%w: %w: %d were given, Brain %s takes %d", ErrUsage, ErrRoom,
-			len(requests), b.name, d.places())
+			len(requests), b.name, b.places(d, args))
 	}
 	if t.questions, err = b.encodeAll(ctx, requests, args, false); err != nil {
 		return nil, err
@@ -73,6 +74,15 @@ func (b *Brain) runTask(
 		PublicArguments: argsMap(args), Work: squeeze.Work(d.plan), Version: b.manifest.Version,
 	}
 	t.watch.Lap(&t.Timings.Encode)
+
+	if b.shareable {
+		release, err := b.claimKey(ctx, &t.sent, len(requests))
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
+
 	t.outputs, err = b.exchange(ctx, &t.sent, &t.watch, &t.Result)
 	return t, err
 }
@@ -80,19 +90,40 @@ func (b *Brain) runTask(
 // openTask decrypts and decodes the outputs of a task. Its error does not depend on the requests.
 // With an error, the replies have no list.
 func (b *Brain) openTask(ctx context.Context, t *finishedTask) (_ *Replies, err error) {
-	values := make([]scores, 1)
 	t.watch.Skip()
-	if t.sent.single {
-		values[0], err = b.decrypt(ctx, t.sent.plan, t.sent.keys, t.outputs)
-	} else {
-		values, err = b.decryptPlaces(ctx, t.sent.derived, t.sent.keys, t.outputs)
-	}
 	replies := t.Replies
+	values, err := b.decryptTask(ctx, t)
 	if err != nil {
 		return &replies, err
 	}
-	replies.List = b.decodeAll(ctx, t.questions, values, t.sent.evidence)
+
+	e := t.sent.evidence
+	if b.shareable {
+		e.bounds = roundScores(values, e.bounds)
+	}
+
+	replies.List = b.decodeAll(ctx, t.questions, values, e)
 	t.watch.Lap(&replies.Timings.Decrypt)
 	replies.Timings.Total = base.Millis(b.client.now().Sub(t.started))
 	return &replies, nil
+}
+
+// decryptTask returns the scores at each place of a task.
+func (b *Brain) decryptTask(ctx context.Context, t *finishedTask) ([]scores, error) {
+	keys := t.sent.keys
+	if t.sent.renewed.Renewed() {
+		// The task has released its key, since its caller may never open it.
+		secret, err := b.client.keyring.Secret(ctx, t.sent.renewed)
+		if err != nil {
+			return nil, err
+		}
+		defer secret.Wipe()
+		keys = &keyring.Keys{Secret: secret}
+	}
+
+	if !t.sent.single {
+		return b.decryptPlaces(ctx, t.sent.derived, keys, t.outputs)
+	}
+	values, err := b.decrypt(ctx, t.sent.plan, keys, t.outputs)
+	return []scores{values}, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/proofs/attest"
+	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/keyset"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -43,19 +44,56 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 		return nil, fmt.Errorf("%w: %w: requested task %s, but the bundle is for %x", ErrVerification,
 			ErrAttestation, id, b.Statement.Task)
 	}
-	blobs, err := c.collect(ctx, b.Statement)
+	blobs, err := c.collect(ctx, b.Statement, c.cached)
 	if err != nil {
 		return nil, err
 	}
-	p := &Pack{Bundle: raw}
 	if !full {
-		return p, nil
+		return &Pack{Bundle: raw}, nil
 	}
-	key, err := c.fetchSetup(ctx, b.Statement.Setup, SetupBytesMax)
+	return c.fullPack(ctx, raw, b.Statement, blobs)
+}
+
+// ExportBundle returns the full pack for the bundle that an answer was verified with, which
+// [Attestation.Bundle] names, and the ID of its task. Unlike [Client.Export], it gives a node no
+// choice of the bundle, and stores nothing that belongs to the task.
+//
+// With the pack, the exact scores of an answer say something about the secret key. Pass both on
+// only if the Brain was opened with [OpenOptions.Shareable]. That keeps the pack available for
+// [ShareableFor], unless the cluster drops its task earlier.
+func (c *Client) ExportBundle(
+	ctx context.Context, digest abi.Digest,
+) (_ *Pack, _ abi.TaskID, err error) {
+	defer c.closing(ctx, &err)
+	raw, err := c.download(ctx, digest, int64(bundle.BytesMax))
+	if err != nil {
+		return nil, abi.TaskID{}, base.WrapRPC("download attestation", err)
+	}
+
+	b, err := parseBundle(raw)
+	if err != nil {
+		return nil, abi.TaskID{}, err
+	}
+
+	blobs, err := c.collect(ctx, b.Statement, c.download)
+	if err != nil {
+		return nil, abi.TaskID{}, err
+	}
+
+	pack, err := c.fullPack(ctx, raw, b.Statement, blobs)
+	return pack, b.Statement.Task, err
+}
+
+// fullPack returns a bundle with the blobs that it names and its setup's verifying key.
+func (c *Client) fullPack(
+	ctx context.Context, raw []byte, st *attest.Statement, blobs [][]byte,
+) (*Pack, error) {
+	key, err := c.fetchSetup(ctx, st.Setup, SetupBytesMax)
 	if err != nil {
 		return nil, err
 	}
-	p.blobs = make(map[abi.Digest][]byte, len(blobs)+1)
+
+	p := &Pack{Bundle: raw, blobs: make(map[abi.Digest][]byte, len(blobs)+1)}
 	for _, data := range append(blobs, key) {
 		p.blobs[abi.SumDigest(data)] = data
 	}
@@ -63,8 +101,11 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 }
 
 // collect returns the blobs that a statement names: module, model, inputs, key set and key
-// commitments. It downloads and stores those that the store lacks.
-func (c *Client) collect(ctx context.Context, st *attest.Statement) ([][]byte, error) {
+// commitments. The store caches the first two, and fetch supplies the others.
+func (c *Client) collect(
+	ctx context.Context, st *attest.Statement,
+	fetch func(context.Context, abi.Digest, int64) ([]byte, error),
+) ([][]byte, error) {
 	module, err := c.cached(ctx, st.Module, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, base.WrapRPC("fetch module", err)
@@ -82,7 +123,7 @@ func (c *Client) collect(ctx context.Context, st *attest.Statement) ([][]byte, e
 		blobs = append(blobs, model)
 	}
 	for _, in := range st.Inputs {
-		data, err := c.cached(ctx, in.Digest, cipherBytesMax)
+		data, err := fetch(ctx, in.Digest, cipherBytesMax)
 		if err != nil {
 			return nil, base.WrapRPC("fetch input "+base.Clean(in.Name), err)
 		}
@@ -93,7 +134,7 @@ func (c *Client) collect(ctx context.Context, st *attest.Statement) ([][]byte, e
 	}
 	keySet, err := c.findKeySet(st.KeySet, nil)
 	if errors.Is(err, ErrMissing) {
-		keySet, err = c.cached(ctx, st.KeySet, keySetBytesMax)
+		keySet, err = fetch(ctx, st.KeySet, keySetBytesMax)
 	}
 	if err != nil {
 		return nil, base.WrapRPC("fetch key set", err)
@@ -102,7 +143,7 @@ func (c *Client) collect(ctx context.Context, st *attest.Statement) ([][]byte, e
 	if st.KeyCommitments.IsZero() {
 		return blobs, nil
 	}
-	commitments, err := c.cached(ctx, st.KeyCommitments, keyset.BytesMax)
+	commitments, err := fetch(ctx, st.KeyCommitments, keyset.BytesMax)
 	if err != nil {
 		return nil, base.WrapRPC("fetch key commitments", err)
 	}

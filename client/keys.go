@@ -23,13 +23,18 @@ type KeyInfo struct {
 
 // keysFor returns the keys for a Plan of the Brain.
 func (b *Brain) keysFor(ctx context.Context, plan *fhe.Plan) (*keyring.Keys, error) {
+	return b.client.keyring.Load(ctx, b.keyOrder(plan))
+}
+
+// keyOrder names the stored key, and the key set for a Plan of the Brain.
+func (b *Brain) keyOrder(plan *fhe.Plan) keyring.Order {
 	o := keyring.Order{
 		Name: b.keyName, Params: plan.Params, Need: squeeze.SharedKeys(plan), Regions: b.regions,
 	}
 	if b.level < level.LimitedKeys {
 		o.Need.Levels = 0
 	}
-	return b.client.keyring.Load(ctx, o)
+	return o
 }
 
 // NewKey generates a secret key for a parameter set. The name must not be in use.

@@ -52,7 +52,7 @@ func (b *Brain) Places(ctx context.Context, request []byte) (_ int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return d.places(), nil
+	return b.places(d, args), nil
 }
 
 // deriveMany returns the Plan for many questions, or that for one if the Brain has no other.

@@ -127,6 +127,10 @@ func (b *Brain) openSealed(
 		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
 		options: ckks.Options{NoLongBlocks: opts.NoLongBlocks, LimitKeyUse: opts.LimitKeyUse},
 	}
+	if b.shareable {
+		return nil, b.unlessSealed("its members sign its answers, so there is no proof to pass on; " +
+			"serve it without --proofs")
+	}
 	if b.attest != AttestDefault {
 		return nil, b.unlessSealed("a proof or a rerun needs the model, so its members sign the answer " +
 			"instead; ask without --attest")

@@ -80,12 +80,18 @@ func (s *Session) Prepare(ctx context.Context) (err error) {
 		}
 	}
 
+	if b.shareable {
+		if err := b.prepareRenewedKeys(ctx); err != nil {
+			return err
+		}
+	}
+
 	s.pool.reused.Store(true)
 	s.exchange.MarkPrepared()
 	return nil
 }
 
-// preparePlans calibrates the module, and uploads the keys of a public Brain.
+// preparePlans calibrates the module, and uploads the stored key's sets for a public Brain.
 func (s *Session) preparePlans(ctx context.Context) error {
 	b := s.brain
 	for _, args := range b.manifest.Combinations() {
@@ -99,6 +105,10 @@ func (s *Session) preparePlans(ctx context.Context) error {
 		if err != nil || b.sealed != nil {
 			return err
 		}
+		if b.shareable {
+			continue
+		}
+
 		k, err := b.keysFor(ctx, d.plan)
 		if err == nil {
 			_, err = b.uploadAll(ctx, b.client.blobs, k, nil, new(Bytes))

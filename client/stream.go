@@ -124,6 +124,9 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	} else if table.Session != nil && table.Session.brain.mu != b.mu {
 		return fmt.Errorf("%w: the Stream has the Session of another Brain", ErrUsage)
 	}
+	if err := b.unlessShareable("a journal"); err != nil && table.Journal != "" {
+		return err
+	}
 	table.Session.noteStream(table.Count)
 
 	s := &stream{Stream: table, brain: b, decoding: ctxmutex.NewCounting(goruntime.GOMAXPROCS(0))}

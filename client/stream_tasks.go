@@ -46,7 +46,7 @@ func (p *publicStream) lookahead(ctx context.Context, first *streamRow) (int, er
 	if err != nil {
 		return 0, err
 	}
-	return d.places(), nil
+	return p.brain.places(d, first.args), nil
 }
 
 func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int, job, error) {

@@ -27,12 +27,14 @@ type Keyring struct {
 	// cache has the loaded keys by [Order.cacheKey]. It is nil once the Keyring is closed.
 	cache map[string]*Keys
 
-	// renewedMu guards rings and refs. It is acquired before mu.
+	// renewedMu guards rings, refs and lingering. It is acquired before mu.
 	renewedMu sync.Mutex
 	// rings has the shared rings by their directories.
 	rings map[string]*Ring
 	// refs counts the references to each renewed key by its seed.
 	refs map[abi.Digest]int
+	// lingering has the key sets that [Keyring.RevokeDue] will revoke.
+	lingering []lingeringSet
 
 	// temporary has the digests of the key sets that [Keyring.RevokeTemporary] revokes.
 	temporary sync.Map
@@ -49,6 +51,15 @@ func New(env *base.Env, blobs cerberusv1connect.BlobServiceClient) *Keyring {
 // Load returns the ordered secret key and key set, and generates them if necessary. It prefers the
 // sufficient key set with the fewest levels.
 func (r *Keyring) Load(ctx context.Context, o Order) (*Keys, error) {
+	keys, err := r.load(ctx, o)
+	if err == nil && o.Linger > 0 {
+		// A prepared key set is now in use, and its proofs must outlast this process.
+		r.temporary.Delete(keys.Digest)
+	}
+	return keys, err
+}
+
+func (r *Keyring) load(ctx context.Context, o Order) (*Keys, error) {
 	if o.Transient && o.Renewed() && !o.Need.IsEmpty() && !r.isCached(o) {
 		if err := r.generating.LockContext(ctx); err != nil {
 			return nil, err

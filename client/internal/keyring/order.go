@@ -6,6 +6,7 @@ import (
 	"io"
 	"path"
 	"strings"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -36,6 +37,9 @@ type Order struct {
 	Seed abi.Digest
 	// Transient keeps the key set of a renewed key out of the store.
 	Transient bool
+	// Linger is how long the key set of a renewed key stays in the cluster after its release, for the
+	// verifiers of its proofs. If the Keyring is closed earlier, the set stays until it expires.
+	Linger time.Duration
 }
 
 // Renewed reports whether the order is for a renewed key.

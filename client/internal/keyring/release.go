@@ -22,15 +22,48 @@ func (r *Keyring) Retain(o Order) {
 }
 
 // Release drops a reference to each of the keys that is a renewed one. After the last, it deletes
-// the key from memory, and its key set from the store and the cluster.
+// the key from memory, and its key set from the store and, after [Order.Linger], the cluster.
 func (r *Keyring) Release(ctx context.Context, orders ...Order) {
 	for _, o := range orders {
 		if !o.Renewed() {
 			continue
 		}
-		if set := r.unref(o); !set.IsZero() {
+
+		switch set := r.unref(o); {
+		case set.IsZero():
+		case o.Linger > 0:
+			r.revokeAfter(set, o.Linger)
+		default:
 			r.Revoke(ctx, set)
 		}
+	}
+}
+
+// A lingeringSet is a released key set that is still in the cluster.
+type lingeringSet struct {
+	digest abi.Digest
+	due    time.Time
+}
+
+func (r *Keyring) revokeAfter(set abi.Digest, delay time.Duration) {
+	r.renewedMu.Lock()
+	defer r.renewedMu.Unlock()
+	r.lingering = append(r.lingering, lingeringSet{set, r.env.Now().Add(delay)})
+}
+
+// RevokeDue revokes the oldest lingering key set, if its time has passed. One for each call bounds
+// the delay, and suffices if every claim is followed by a call.
+func (r *Keyring) RevokeDue(ctx context.Context) {
+	var set abi.Digest
+	r.renewedMu.Lock()
+	if len(r.lingering) > 0 && !r.env.Now().Before(r.lingering[0].due) {
+		set = r.lingering[0].digest
+		r.lingering = r.lingering[1:]
+	}
+	r.renewedMu.Unlock()
+
+	if !set.IsZero() {
+		r.Revoke(ctx, set)
 	}
 }
 

@@ -19,6 +19,7 @@ const (
 	// keyCountFolder has a [keycount.Counter] for each key name and Plan.
 	keyCountFolder = "keycounts"
 	keySeedLabel   = "cerberus client renewed key seed v1"
+	ringNameLabel  = "cerberus client ring name v1"
 )
 
 // A Ring supplies the renewed keys for one Plan. The seed of each is a digest of the stored key,
@@ -26,6 +27,8 @@ const (
 // use.
 type Ring struct {
 	keyring *Keyring
+	// preparing is held by [Ring.PrepareNext].
+	preparing sync.Mutex
 
 	mu      sync.Mutex
 	counter keycount.Counter
@@ -66,6 +69,23 @@ func (r *Keyring) SharedRing(root Order, plan string, limit int) *Ring {
 		g.counter.Host = host
 		g.current.Transient = false
 	}
+	r.rings[g.counter.Dir] = g
+	return g
+}
+
+// ModuleRing returns the Keyring's own ring for those Plans of a module that need the ordered keys.
+// It counts in memory, so neither another process nor a copy of the store can use its keys.
+func (r *Keyring) ModuleRing(root Order, module abi.Digest, limit int) *Ring {
+	keys := root.cacheKey(root.Need.Level(root.Params))
+	name := abi.LabelledDigest(ringNameLabel, module[:], []byte(keys))
+	g := r.NewRing(root, name.String(), limit)
+
+	r.renewedMu.Lock()
+	defer r.renewedMu.Unlock()
+	if existing, ok := r.rings[g.counter.Dir]; ok {
+		return existing
+	}
+
 	r.rings[g.counter.Dir] = g
 	return g
 }
@@ -130,8 +150,11 @@ func (g *Ring) derive(o Order, root *Keys, nonce []byte) Order {
 }
 
 // PrepareNext generates and uploads the ring's first key, or the successor of one that is half
-// used. It holds no lock meanwhile, so claims continue. Its calls must not be concurrent.
+// used. Claims continue meanwhile.
 func (g *Ring) PrepareNext(ctx context.Context, upload func(*Keys) error) error {
+	g.preparing.Lock()
+	defer g.preparing.Unlock()
+
 	g.mu.Lock()
 	current := g.current
 	due := !g.next.Renewed() && (g.claimed == 0 || 2*g.claimed >= g.counter.Limit)

@@ -30,6 +30,9 @@ const (
 // takes all waiting rows, because the stream may find that a block is faster for them, or that the
 // members decline to garble.
 //
+// A call whose proofs can be passed on is a batch of its own, because a bundle has the ciphertexts
+// of all rows of its task. Such batches run side by side, so that the node proves them together.
+//
 // Batches depend only on when calls arrive and leave, on their numbers of valid rows, on the
 // members' availability, and on when earlier rows are decoded, which is padded. They never depend
 // on an answer.
@@ -53,6 +56,13 @@ type capacity struct {
 func (l *lane) nextBatch(c capacity) (n int, together bool) {
 	if len(l.waiting) == 0 {
 		return 0, false
+	}
+
+	if first := l.waiting[0]; first.alone {
+		if batches, _, _ := l.load(); batches >= batchesMax {
+			return 0, false
+		}
+		return 1, len(first.rows) > 1
 	}
 
 	most := l.waiting[0].most

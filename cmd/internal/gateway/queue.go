@@ -55,6 +55,8 @@ type waiter struct {
 	rows []client.Row
 	// most bounds the rows of a batch that begins with this call.
 	most int
+	// alone keeps the rows of other calls out of its batch. It is the same for all calls of a lane.
+	alone bool
 	// failover is [client.Stream.Failover]. It is the same for all calls of a lane.
 	failover bool
 	// paying draws on the reservation, which the queue releases.

@@ -45,6 +45,10 @@ func (g *Gateway) AskShared(
 	return answers, err
 }
 
+// Shareable reports whether Brains are opened with [client.OpenOptions.Shareable]. The calls of
+// [Gateway.AskShared] then share no task.
+func (g *Gateway) Shareable() bool { return g.options.Open.Shareable }
+
 // FailsOver reports whether a call of [Gateway.AskShared] with a number of rows has failover.
 func (g *Gateway) FailsOver(b *client.Brain, rows int) bool {
 	return g.options.Failover && b.Sealed() && rows <= client.FailoverRowsMax
@@ -56,6 +60,7 @@ func (g *Gateway) enqueue(
 	ctx context.Context, b *client.Brain, rows []client.Row, stop <-chan struct{},
 ) (_ []client.RowAnswer, final bool, _ error) {
 	w := &waiter{rows: rows, most: BatchRowsMax, done: make(chan struct{})}
+	w.alone = g.Shareable()
 	w.detach = func() (context.Context, context.CancelCauseFunc) {
 		return context.WithCancelCause(context.WithoutCancel(ctx))
 	}

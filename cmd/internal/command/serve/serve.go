@@ -75,6 +75,8 @@ func New(env *cli.Env) *cobra.Command {
 	flags.BoolVar(&f.config.KeepTrying, "keep-trying", false,
 		"stay unready instead of exiting if a model cannot be opened")
 	flags.BoolVar(&f.Open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
+	flags.BoolVar(&f.Open.Shareable, "proofs", false,
+		"let callers fetch a public Brain's proofs; rounds its scores")
 	flags.Var(cli.AuthorFlag{Address: &f.Open.Author}, "author",
 		"serve only Brains that this address has sealed")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7490", "address; all but loopback need --tls-cert")

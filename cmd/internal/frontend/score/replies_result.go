@@ -16,6 +16,8 @@ import (
 const (
 	// fixedBytes holds the module, the price and the short fields, and textBytes the notices.
 	fixedBytes, textBytes = 160, 256
+	// taskBytes holds the task and the proof token of a public Brain.
+	taskBytes = 140
 	// numberBytes and reasonBytes hold a score or a reason apart from its name.
 	numberBytes, reasonBytes = 15, 27
 	// nameBytes is assumed for a name that the manifest does not declare.
@@ -34,6 +36,9 @@ const (
 func (m *model) resultBytes(why bool) int {
 	label := m.brain.Manifest().Answer.MaxBytes
 	size := fixedBytes + textBytes + len(m.Version) + max(label, longest(m.Classes))
+	if !m.Sealed {
+		size += taskBytes
+	}
 
 	// A classifier that declares no numbers usually has one for each class, and a confidence.
 	names, unknown := m.Numbers, 0

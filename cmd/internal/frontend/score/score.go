@@ -23,6 +23,8 @@ type call struct {
 	table func() (input, error)
 	// key is the idempotency key, or empty.
 	key string
+	// apiKey is the caller's, to which its proofs are bound. Without it, results have no token.
+	apiKey string
 	// strict refuses the whole call for an invalid row or an absent column.
 	why, strict bool
 	// header is that of the response.
@@ -45,6 +47,7 @@ func (s *Server) Score(
 	c.header = make(http.Header)
 	if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
 		c.key = idempotencyKey(info.RequestHeader())
+		c.apiKey = apiKeyOf(info)
 		c.header = info.ResponseHeader()
 	}
 	results, err := s.score(ctx, c)
@@ -196,6 +199,7 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 			results[i] = &scorev1.Result{Error: rowError(answers[i].Err, false)}
 		default:
 			results[i] = c.result(s.work(), answers[i])
+			results[i].ProofToken = s.proofToken(c.apiKey, answers[i].Result)
 		}
 		if answers != nil {
 			results[i].Price = answers[i].Cost.Price
@@ -280,6 +284,9 @@ func (c call) result(ctx context.Context, row client.RowAnswer) *scorev1.Result 
 		Label: cmp.Or(r.Answer.Label, r.Answer.Text), Scores: make(map[string]float64),
 		Notices: r.Notices, Version: r.Version, Module: r.Module.String(),
 		Check: gateway.ProofOf(r.Attestation).State, RenewsKeys: c.model.RenewsKeys, Protocol: r.Protocol,
+	}
+	if !c.model.Sealed {
+		out.Task = r.Task
 	}
 	for _, n := range r.Answer.Numbers {
 		out.Scores[n.Name] = n.Value

@@ -70,6 +70,7 @@ type Server struct {
 	models  []*model
 	metrics *metrics
 	replies *replies.Cache
+	proofs  proofs
 	// calls, rows and bytes enforce the limits on calls in progress. reading bounds the tables that
 	// are parsed at once, which takes many times their size.
 	calls, rows, bytes, reading *semaphore.Weighted
@@ -90,7 +91,7 @@ func New(c Config) *Server {
 		config: c, calls: semaphore.NewWeighted(callsMax), rows: semaphore.NewWeighted(waitingRowsMax),
 		bytes: semaphore.NewWeighted(waitingBytesMax), reading: semaphore.NewWeighted(4),
 		startup: newStartup(), refreshTimeout: refreshTimeout,
-		replies: openReplies(c),
+		replies: openReplies(c), proofs: newProofs(c.Gateway.Client()),
 	}
 	s.metrics = newMetrics(s)
 	s.metrics.addReplies(s.replies)

@@ -429,7 +429,11 @@ type Result struct {
 	// That of the Model.
 	RenewsKeys *bool `protobuf:"varint,14,opt,name=renews_keys,json=renewsKeys,proto3,oneof" json:"renews_keys,omitempty"`
 	// For a sealed model, the protocol that answered: "ckks" or "garbled".
-	Protocol      string `protobuf:"bytes,15,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Protocol string `protobuf:"bytes,15,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	// For a public model, the ID of the task that computed the row, in hex. Rows can share a task.
+	Task string `protobuf:"bytes,16,opt,name=task,proto3" json:"task,omitempty"`
+	// The argument of GetProof for that task; empty unless the server runs with --proofs.
+	ProofToken    string `protobuf:"bytes,17,opt,name=proof_token,json=proofToken,proto3" json:"proof_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -569,6 +573,120 @@ func (x *Result) GetProtocol() string {
 	return ""
 }
 
+func (x *Result) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *Result) GetProofToken() string {
+	if x != nil {
+		return x.ProofToken
+	}
+	return ""
+}
+
+type GetProofRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// That of a Result.
+	ProofToken    string `protobuf:"bytes,1,opt,name=proof_token,json=proofToken,proto3" json:"proof_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetProofRequest) Reset() {
+	*x = GetProofRequest{}
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetProofRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetProofRequest) ProtoMessage() {}
+
+func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetProofRequest.ProtoReflect.Descriptor instead.
+func (*GetProofRequest) Descriptor() ([]byte, []int) {
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GetProofRequest) GetProofToken() string {
+	if x != nil {
+		return x.ProofToken
+	}
+	return ""
+}
+
+type GetProofResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// That of the Result.
+	Task string `protobuf:"bytes,1,opt,name=task,proto3" json:"task,omitempty"`
+	// The file that `cerberus verify` checks on any machine. It has the module, the encrypted rows and
+	// scores, and the evaluation keys, so it usually exceeds gRPC's default limit of 4 MiB.
+	Bundle        []byte `protobuf:"bytes,2,opt,name=bundle,proto3" json:"bundle,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetProofResponse) Reset() {
+	*x = GetProofResponse{}
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetProofResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetProofResponse) ProtoMessage() {}
+
+func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetProofResponse.ProtoReflect.Descriptor instead.
+func (*GetProofResponse) Descriptor() ([]byte, []int) {
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GetProofResponse) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *GetProofResponse) GetBundle() []byte {
+	if x != nil {
+		return x.Bundle
+	}
+	return nil
+}
+
 type RowError struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A stable word, such as "input" or "quota_used_up".
@@ -582,7 +700,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -594,7 +712,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -607,7 +725,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RowError) GetCode() string {
@@ -646,7 +764,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -658,7 +776,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -671,7 +789,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Explanation) GetTarget() string {
@@ -716,7 +834,7 @@ type Reason struct {
 
 func (x *Reason) Reset() {
 	*x = Reason{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +846,7 @@ func (x *Reason) String() string {
 func (*Reason) ProtoMessage() {}
 
 func (x *Reason) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +859,7 @@ func (x *Reason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reason.ProtoReflect.Descriptor instead.
 func (*Reason) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{8}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Reason) GetInput() string {
@@ -808,7 +926,7 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x04rows\x18\x02 \x03(\v2\x17.google.protobuf.StructR\x04rows\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\bR\x03why\"D\n" +
 	"\rScoreResponse\x123\n" +
-	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\xb5\x05\n" +
+	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\xea\x05\n" +
 	"\x06Result\x121\n" +
 	"\x05error\x18\x01 \x01(\v2\x1b.cerberus.score.v1.RowErrorR\x05error\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12=\n" +
@@ -826,14 +944,23 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x03why\x18\r \x01(\v2\x1e.cerberus.score.v1.ExplanationR\x03why\x12$\n" +
 	"\vrenews_keys\x18\x0e \x01(\bH\x00R\n" +
 	"renewsKeys\x88\x01\x01\x12\x1a\n" +
-	"\bprotocol\x18\x0f \x01(\tR\bprotocol\x1a9\n" +
+	"\bprotocol\x18\x0f \x01(\tR\bprotocol\x12\x12\n" +
+	"\x04task\x18\x10 \x01(\tR\x04task\x12\x1f\n" +
+	"\vproof_token\x18\x11 \x01(\tR\n" +
+	"proofToken\x1a9\n" +
 	"\vScoresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +
 	"\x11StatedErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\x0e\n" +
-	"\f_renews_keys\"V\n" +
+	"\f_renews_keys\"2\n" +
+	"\x0fGetProofRequest\x12\x1f\n" +
+	"\vproof_token\x18\x01 \x01(\tR\n" +
+	"proofToken\">\n" +
+	"\x10GetProofResponse\x12\x12\n" +
+	"\x04task\x18\x01 \x01(\tR\x04task\x12\x16\n" +
+	"\x06bundle\x18\x02 \x01(\fR\x06bundle\"V\n" +
 	"\bRowError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -847,10 +974,11 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x05input\x18\x01 \x01(\tR\x05input\x12\x12\n" +
 	"\x04word\x18\x02 \x01(\tR\x04word\x12\x16\n" +
 	"\x06effect\x18\x03 \x01(\x01R\x06effect\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\x01R\x05error2\xaf\x01\n" +
+	"\x05error\x18\x04 \x01(\x01R\x05error2\x84\x02\n" +
 	"\fScoreService\x12S\n" +
 	"\bDescribe\x12\".cerberus.score.v1.DescribeRequest\x1a#.cerberus.score.v1.DescribeResponse\x12J\n" +
-	"\x05Score\x12\x1f.cerberus.score.v1.ScoreRequest\x1a .cerberus.score.v1.ScoreResponseBIP\x01ZEgithub.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1;scorev1b\x06proto3"
+	"\x05Score\x12\x1f.cerberus.score.v1.ScoreRequest\x1a .cerberus.score.v1.ScoreResponse\x12S\n" +
+	"\bGetProof\x12\".cerberus.score.v1.GetProofRequest\x1a#.cerberus.score.v1.GetProofResponseBIP\x01ZEgithub.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1;scorev1b\x06proto3"
 
 var (
 	file_cerberus_score_v1_score_proto_rawDescOnce sync.Once
@@ -864,7 +992,7 @@ func file_cerberus_score_v1_score_proto_rawDescGZIP() []byte {
 	return file_cerberus_score_v1_score_proto_rawDescData
 }
 
-var file_cerberus_score_v1_score_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_cerberus_score_v1_score_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_cerberus_score_v1_score_proto_goTypes = []any{
 	(*DescribeRequest)(nil),  // 0: cerberus.score.v1.DescribeRequest
 	(*DescribeResponse)(nil), // 1: cerberus.score.v1.DescribeResponse
@@ -872,29 +1000,33 @@ var file_cerberus_score_v1_score_proto_goTypes = []any{
 	(*ScoreRequest)(nil),     // 3: cerberus.score.v1.ScoreRequest
 	(*ScoreResponse)(nil),    // 4: cerberus.score.v1.ScoreResponse
 	(*Result)(nil),           // 5: cerberus.score.v1.Result
-	(*RowError)(nil),         // 6: cerberus.score.v1.RowError
-	(*Explanation)(nil),      // 7: cerberus.score.v1.Explanation
-	(*Reason)(nil),           // 8: cerberus.score.v1.Reason
-	nil,                      // 9: cerberus.score.v1.Result.ScoresEntry
-	nil,                      // 10: cerberus.score.v1.Result.StatedErrorsEntry
-	(*structpb.Struct)(nil),  // 11: google.protobuf.Struct
+	(*GetProofRequest)(nil),  // 6: cerberus.score.v1.GetProofRequest
+	(*GetProofResponse)(nil), // 7: cerberus.score.v1.GetProofResponse
+	(*RowError)(nil),         // 8: cerberus.score.v1.RowError
+	(*Explanation)(nil),      // 9: cerberus.score.v1.Explanation
+	(*Reason)(nil),           // 10: cerberus.score.v1.Reason
+	nil,                      // 11: cerberus.score.v1.Result.ScoresEntry
+	nil,                      // 12: cerberus.score.v1.Result.StatedErrorsEntry
+	(*structpb.Struct)(nil),  // 13: google.protobuf.Struct
 }
 var file_cerberus_score_v1_score_proto_depIdxs = []int32{
 	2,  // 0: cerberus.score.v1.DescribeResponse.models:type_name -> cerberus.score.v1.Model
-	11, // 1: cerberus.score.v1.Model.schema:type_name -> google.protobuf.Struct
-	11, // 2: cerberus.score.v1.ScoreRequest.rows:type_name -> google.protobuf.Struct
+	13, // 1: cerberus.score.v1.Model.schema:type_name -> google.protobuf.Struct
+	13, // 2: cerberus.score.v1.ScoreRequest.rows:type_name -> google.protobuf.Struct
 	5,  // 3: cerberus.score.v1.ScoreResponse.results:type_name -> cerberus.score.v1.Result
-	6,  // 4: cerberus.score.v1.Result.error:type_name -> cerberus.score.v1.RowError
-	9,  // 5: cerberus.score.v1.Result.scores:type_name -> cerberus.score.v1.Result.ScoresEntry
-	10, // 6: cerberus.score.v1.Result.stated_errors:type_name -> cerberus.score.v1.Result.StatedErrorsEntry
-	7,  // 7: cerberus.score.v1.Result.why:type_name -> cerberus.score.v1.Explanation
-	8,  // 8: cerberus.score.v1.Explanation.reasons:type_name -> cerberus.score.v1.Reason
+	8,  // 4: cerberus.score.v1.Result.error:type_name -> cerberus.score.v1.RowError
+	11, // 5: cerberus.score.v1.Result.scores:type_name -> cerberus.score.v1.Result.ScoresEntry
+	12, // 6: cerberus.score.v1.Result.stated_errors:type_name -> cerberus.score.v1.Result.StatedErrorsEntry
+	9,  // 7: cerberus.score.v1.Result.why:type_name -> cerberus.score.v1.Explanation
+	10, // 8: cerberus.score.v1.Explanation.reasons:type_name -> cerberus.score.v1.Reason
 	0,  // 9: cerberus.score.v1.ScoreService.Describe:input_type -> cerberus.score.v1.DescribeRequest
 	3,  // 10: cerberus.score.v1.ScoreService.Score:input_type -> cerberus.score.v1.ScoreRequest
-	1,  // 11: cerberus.score.v1.ScoreService.Describe:output_type -> cerberus.score.v1.DescribeResponse
-	4,  // 12: cerberus.score.v1.ScoreService.Score:output_type -> cerberus.score.v1.ScoreResponse
-	11, // [11:13] is the sub-list for method output_type
-	9,  // [9:11] is the sub-list for method input_type
+	6,  // 11: cerberus.score.v1.ScoreService.GetProof:input_type -> cerberus.score.v1.GetProofRequest
+	1,  // 12: cerberus.score.v1.ScoreService.Describe:output_type -> cerberus.score.v1.DescribeResponse
+	4,  // 13: cerberus.score.v1.ScoreService.Score:output_type -> cerberus.score.v1.ScoreResponse
+	7,  // 14: cerberus.score.v1.ScoreService.GetProof:output_type -> cerberus.score.v1.GetProofResponse
+	12, // [12:15] is the sub-list for method output_type
+	9,  // [9:12] is the sub-list for method input_type
 	9,  // [9:9] is the sub-list for extension type_name
 	9,  // [9:9] is the sub-list for extension extendee
 	0,  // [0:9] is the sub-list for field type_name
@@ -913,7 +1045,7 @@ func file_cerberus_score_v1_score_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_score_v1_score_proto_rawDesc), len(file_cerberus_score_v1_score_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -37,6 +37,8 @@ const (
 	ScoreServiceDescribeProcedure = "/cerberus.score.v1.ScoreService/Describe"
 	// ScoreServiceScoreProcedure is the fully-qualified name of the ScoreService's Score RPC.
 	ScoreServiceScoreProcedure = "/cerberus.score.v1.ScoreService/Score"
+	// ScoreServiceGetProofProcedure is the fully-qualified name of the ScoreService's GetProof RPC.
+	ScoreServiceGetProofProcedure = "/cerberus.score.v1.ScoreService/GetProof"
 )
 
 // ScoreServiceClient is a client for the cerberus.score.v1.ScoreService service.
@@ -46,6 +48,9 @@ type ScoreServiceClient interface {
 	// Scores rows. A repeated call with the same "Idempotency-Key" header returns the rows that were
 	// paid for, and asks only about the others.
 	Score(context.Context, *v1.ScoreRequest) (*v1.ScoreResponse, error)
+	// Returns the proof of a result, if the server runs with --proofs. It needs the API key that asked
+	// for the result, and should follow within an hour. It costs nothing.
+	GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error)
 }
 
 // NewScoreServiceClient constructs a client for the cerberus.score.v1.ScoreService service. By
@@ -71,6 +76,12 @@ func NewScoreServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithSchema(scoreServiceMethods.ByName("Score")),
 			connect.WithClientOptions(opts...),
 		),
+		getProof: connect.NewClient[v1.GetProofRequest, v1.GetProofResponse](
+			httpClient,
+			baseURL+ScoreServiceGetProofProcedure,
+			connect.WithSchema(scoreServiceMethods.ByName("GetProof")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -78,6 +89,7 @@ func NewScoreServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 type scoreServiceClient struct {
 	describe *connect.Client[v1.DescribeRequest, v1.DescribeResponse]
 	score    *connect.Client[v1.ScoreRequest, v1.ScoreResponse]
+	getProof *connect.Client[v1.GetProofRequest, v1.GetProofResponse]
 }
 
 // Describe calls cerberus.score.v1.ScoreService.Describe.
@@ -98,6 +110,15 @@ func (c *scoreServiceClient) Score(ctx context.Context, req *v1.ScoreRequest) (*
 	return nil, err
 }
 
+// GetProof calls cerberus.score.v1.ScoreService.GetProof.
+func (c *scoreServiceClient) GetProof(ctx context.Context, req *v1.GetProofRequest) (*v1.GetProofResponse, error) {
+	response, err := c.getProof.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // ScoreServiceHandler is an implementation of the cerberus.score.v1.ScoreService service.
 type ScoreServiceHandler interface {
 	// Describes the served models. It costs nothing.
@@ -105,6 +126,9 @@ type ScoreServiceHandler interface {
 	// Scores rows. A repeated call with the same "Idempotency-Key" header returns the rows that were
 	// paid for, and asks only about the others.
 	Score(context.Context, *v1.ScoreRequest) (*v1.ScoreResponse, error)
+	// Returns the proof of a result, if the server runs with --proofs. It needs the API key that asked
+	// for the result, and should follow within an hour. It costs nothing.
+	GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error)
 }
 
 // NewScoreServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -126,12 +150,20 @@ func NewScoreServiceHandler(svc ScoreServiceHandler, opts ...connect.HandlerOpti
 		connect.WithSchema(scoreServiceMethods.ByName("Score")),
 		connect.WithHandlerOptions(opts...),
 	)
+	scoreServiceGetProofHandler := connect.NewUnaryHandlerSimple(
+		ScoreServiceGetProofProcedure,
+		svc.GetProof,
+		connect.WithSchema(scoreServiceMethods.ByName("GetProof")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/cerberus.score.v1.ScoreService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case ScoreServiceDescribeProcedure:
 			scoreServiceDescribeHandler.ServeHTTP(w, r)
 		case ScoreServiceScoreProcedure:
 			scoreServiceScoreHandler.ServeHTTP(w, r)
+		case ScoreServiceGetProofProcedure:
+			scoreServiceGetProofHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -147,4 +179,8 @@ func (UnimplementedScoreServiceHandler) Describe(context.Context, *v1.DescribeRe
 
 func (UnimplementedScoreServiceHandler) Score(context.Context, *v1.ScoreRequest) (*v1.ScoreResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("cerberus.score.v1.ScoreService.Score is not implemented"))
+}
+
+func (UnimplementedScoreServiceHandler) GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("cerberus.score.v1.ScoreService.GetProof is not implemented"))
 }

@@ -1,0 +1,166 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/keyring"
+	"github.com/cerberus-host/cerberus/fhe"
+)
+
+// A bundle has the ciphertexts of its task, and each exact score of one is a linear equation in the
+// secret key. Two measures let a Brain that was opened with OpenOptions.Shareable reveal both.
+//
+// The proof confines a score to an interval around the plain result, whatever the node did. Rounded
+// to multiples of that interval's radius, a score has at most three possible values. That happens
+// before decode runs, so labels, texts and errors reveal no more than the numbers do.
+//
+// A key of degree N is then replaced before it has opened more than N/8 scores. That is half the
+// number for which docs/security/protocol.md estimates the remaining security.
+
+// ShareableFor is how long a client with [OpenOptions.Shareable] leaves the evaluation keys of a
+// replaced key in the cluster. Without them, the proofs under that key cannot be verified.
+const ShareableFor = time.Hour
+
+// shareableKeySetBytesMax bounds the evaluation keys, which every renewal uploads and every pack
+// includes.
+const shareableKeySetBytesMax = 256 << 20
+
+// keyScoresMax returns the number of rounded scores that a renewed key may open.
+func keyScoresMax(p *fhe.Params) int { return p.N() / 8 }
+
+// scoresPerRow returns the number of decrypted values that decode can read.
+func (b *Brain) scoresPerRow(args abi.Args) int {
+	n := 0
+	for _, output := range b.manifest.OutputsFor(args) {
+		n += output.Length
+	}
+	return n
+}
+
+// places returns the number of questions that one task of a Plan may answer.
+func (b *Brain) places(d *derived, args abi.Args) int {
+	if !b.shareable {
+		return d.places()
+	}
+	return min(d.places(), keyScoresMax(d.plan.Params)/b.scoresPerRow(args))
+}
+
+// checkShareable makes a shareable public Brain wait for its proofs, and refuses it if its answers
+// would have none or could not be passed on safely.
+func (b *Brain) checkShareable(ctx context.Context) error {
+	refuse := func(format string, args ...any) error {
+		return fmt.Errorf("%w: the proofs of %s cannot be passed on: %s", ErrUsage, b.name,
+			fmt.Sprintf(format, args...))
+	}
+
+	switch {
+	case !b.shareable:
+		return nil
+	case b.language != nil || b.manifest.NeedsRerun():
+		return refuse("nodes do not prove this kind of Brain; serve it without --proofs")
+	case b.attest != AttestDefault && b.attest != AttestWait:
+		return refuse("each must be verified before its answer is decrypted; omit --attest")
+	case b.setup.IsZero():
+		return refuse("the cluster has no proving setup; its operator can add one (`cerberus setup`)")
+	}
+	b.attest = AttestWait
+
+	for _, args := range b.manifest.Combinations() {
+		d, err := b.derive(ctx, args)
+		if err != nil {
+			return err
+		}
+
+		params := d.plan.Params
+		if n, most := b.scoresPerRow(args), keyScoresMax(params); n > most {
+			return refuse("one answer has %d scores, and a key may reveal only %d; serve it without "+
+				"--proofs", n, most)
+		}
+		if size := b.keyOrder(d.plan).Need.Bytes(params); size > shareableKeySetBytesMax {
+			return refuse("each would include %d MiB of evaluation keys, and the limit is %d; serve it "+
+				"without --proofs", size>>20, shareableKeySetBytesMax>>20)
+		}
+	}
+	return nil
+}
+
+// unlessShareable refuses a feature that needs the key after this process has ended.
+func (b *Brain) unlessShareable(feature string) error {
+	if !b.shareable {
+		return nil
+	}
+	return fmt.Errorf("%w: %s needs a lasting key, but OpenOptions.Shareable renews keys in memory; "+
+		"open %s without it", ErrUsage, feature, b.name)
+}
+
+// ring returns the renewed keys for a Plan.
+func (b *Brain) ring(plan *fhe.Plan) *keyring.Ring {
+	root := b.keyOrder(plan)
+	root.Linger = ShareableFor
+
+	limit := keyScoresMax(plan.Params)
+	if root.Need.IsEmpty() { // A new key then costs nothing, so each task gets its own.
+		limit = 1
+	}
+	return b.client.keyring.ModuleRing(root, b.module, limit)
+}
+
+// claimKey sets the renewed key of a task with some rows, and returns the function that releases
+// it. Refused rows count too, because a node sees when the key changes.
+func (b *Brain) claimKey(ctx context.Context, s *sending, rows int) (release func(), err error) {
+	var retired []keyring.Order
+	s.renewed, retired, err = b.ring(s.plan).Claim(ctx, rows*b.scoresPerRow(s.args))
+	if err != nil {
+		return nil, err
+	}
+
+	keys := b.client.keyring
+	keys.Release(ctx, retired...)
+	keys.RevokeDue(ctx)
+	return func() { keys.Release(ctx, s.renewed) }, nil
+}
+
+// prepareRenewedKeys uploads the next keys for single questions, and revokes those that are due.
+func (b *Brain) prepareRenewedKeys(ctx context.Context) error {
+	b.client.keyring.RevokeDue(ctx)
+
+	upload := func(k *keyring.Keys) error {
+		_, err := b.uploadAll(ctx, b.client.blobs, k, nil, new(Bytes))
+		return err
+	}
+
+	for _, args := range b.manifest.Combinations() {
+		d, err := b.derive(ctx, args)
+		if err != nil {
+			return err
+		}
+		if err := b.ring(d.plan).PrepareNext(ctx, upload); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// roundScores rounds each score to a multiple of its output's proven bound, and returns the bounds
+// of the rounded scores.
+func roundScores(rows []scores, proven map[string]float64) map[string]float64 {
+	bounds := make(map[string]float64, len(proven))
+	for name, step := range proven {
+		bounds[name] = 1.5 * step
+	}
+
+	for _, row := range rows {
+		for name, values := range row {
+			step := proven[name]
+			for i, value := range values {
+				// math.Round would reveal the sign of a small value, as that of its zero.
+				values[i] = step * math.Floor(value/step+0.5)
+			}
+		}
+	}
+	return bounds
+}

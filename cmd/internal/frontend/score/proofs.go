@@ -1,0 +1,133 @@
+package score
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"slices"
+
+	"connectrpc.com/connect"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
+)
+
+const (
+	// A proof token is a bundle's digest and a tag, in base64url.
+	tagBytes   = 16
+	tokenBytes = abi.DigestBytes + tagBytes
+
+	// proofsAtOnce bounds the bundles in memory, each of which takes several times its size.
+	proofsAtOnce = 2
+
+	proofExpired = "proof_expired"
+)
+
+// proofs binds bundles to the API keys that asked for them.
+//
+// The server stores neither. The cluster has the bundles, and a token authenticates the pair, so
+// every replica with the same identity can answer for the others, also after a restart. Only a
+// shareable answer gets a token, so no token leads to ciphertexts whose exact scores are known.
+type proofs struct {
+	secret   []byte
+	fetching *semaphore.Weighted
+}
+
+// newProofs derives the secret of tokens as [openReplies] derives its own.
+func newProofs(c *client.Client) proofs {
+	secret := c.Sign(abi.LabelledDigest("cerberus proof token secret v1"))
+	return proofs{secret: secret[:], fetching: semaphore.NewWeighted(proofsAtOnce)}
+}
+
+// token returns the only valid token for a bundle and an API key.
+func (p proofs) token(bundle abi.Digest, apiKey string) string {
+	mac := hmac.New(sha256.New, p.secret)
+	mac.Write(bundle[:])
+	mac.Write([]byte(apiKey))
+	return base64.RawURLEncoding.EncodeToString(slices.Concat(bundle[:], mac.Sum(nil)[:tagBytes]))
+}
+
+// bundleOf returns the bundle that a token names, if it was issued to an API key.
+func (p proofs) bundleOf(token, apiKey string) (abi.Digest, error) {
+	var raw []byte
+	if len(token) == base64.RawURLEncoding.EncodedLen(tokenBytes) {
+		raw, _ = base64.RawURLEncoding.DecodeString(token) // An invalid one is too short.
+	}
+	if len(raw) != tokenBytes {
+		return abi.Digest{}, invalidf("proof_token must be the proofToken of a result, not its task; " +
+			"results have one if Score was called on a server with --proofs")
+	}
+
+	bundle := abi.Digest(raw[:abi.DigestBytes])
+	if !hmac.Equal([]byte(token), []byte(p.token(bundle, apiKey))) {
+		return abi.Digest{}, errorf(connect.CodePermissionDenied, "this token was not issued to your "+
+			"API key by a server with this identity; use the key that asked for the result")
+	}
+	return bundle, nil
+}
+
+func apiKeyOf(info connect.CallInfo) string {
+	return loopback.BearerToken(&http.Request{Header: info.RequestHeader()})
+}
+
+// proofToken returns the token of a result, or "" if its proof must not be passed on.
+func (s *Server) proofToken(apiKey string, r *client.Result) string {
+	if !s.config.Gateway.Shareable() || apiKey == "" {
+		return ""
+	}
+	return s.proofs.token(r.Attestation.Bundle, apiKey)
+}
+
+// GetProof implements the method of ScoreService.
+func (s *Server) GetProof(
+	ctx context.Context, req *scorev1.GetProofRequest,
+) (*scorev1.GetProofResponse, error) {
+	if !s.config.Gateway.Shareable() {
+		return nil, errorf(connect.CodeFailedPrecondition, "this server hands out no proofs; its "+
+			"operator can start it with --proofs, which applies to the results from then on")
+	}
+
+	info, ok := connect.CallInfoForHandlerContext(ctx)
+	if !ok {
+		return nil, errorf(connect.CodeUnauthenticated, "the call has no API key")
+	}
+
+	digest, err := s.proofs.bundleOf(req.GetProofToken(), apiKeyOf(info))
+	if err != nil {
+		return nil, err
+	}
+
+	if s.proofs.fetching.Acquire(ctx, 1) != nil {
+		return nil, ctx.Err()
+	}
+	// The bundle is in memory until the response has been written, which ends the context.
+	context.AfterFunc(ctx, func() { s.proofs.fetching.Release(1) })
+
+	pack, task, err := s.config.Gateway.Client().ExportBundle(ctx, digest)
+	if err != nil {
+		return nil, proofError(err)
+	}
+
+	bundle, err := pack.Encode()
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return &scorev1.GetProofResponse{Task: task.String(), Bundle: bundle}, nil
+}
+
+// proofError gives an error of [client.Client.ExportBundle] its status.
+func proofError(err error) error {
+	// A node denies the bundle of a task with a price once the task is no longer a recent one.
+	gone := []string{"unknown_blob", "blob_revoked", "permission_denied"}
+	if refusal, ok := errors.AsType[*client.RPCError](err); ok && slices.Contains(gone, refusal.Reason) {
+		return withCode(proofExpired, errorf(connect.CodeNotFound, "the cluster no longer has this "+
+			"proof; score the row again, and fetch its proof at once"))
+	}
+	return statusOf(err)
+}
