@@ -103,6 +103,10 @@ func (b *Brain) openTask(ctx context.Context, t *finishedTask) (_ *Replies, err 
 	}
 
 	replies.List = b.decodeAll(ctx, t.questions, values, e)
+	if b.shareable {
+		noteRounding(replies.List, largest(t.sent.evidence.bounds)/2)
+	}
+
 	t.watch.Lap(&replies.Timings.Decrypt)
 	replies.Timings.Total = base.Millis(b.client.now().Sub(t.started))
 	return &replies, nil

@@ -65,6 +65,10 @@ func (c *Client) ExportBundle(
 	ctx context.Context, digest abi.Digest,
 ) (_ *Pack, _ abi.TaskID, err error) {
 	defer c.closing(ctx, &err)
+	if _, err := c.connect(ctx, false); err != nil { // Signatures name the cluster.
+		return nil, abi.TaskID{}, err
+	}
+
 	raw, err := c.download(ctx, digest, int64(bundle.BytesMax))
 	if err != nil {
 		return nil, abi.TaskID{}, base.WrapRPC("download attestation", err)

@@ -164,3 +164,17 @@ func roundScores(rows []scores, proven map[string]float64) map[string]float64 {
 	}
 	return bounds
 }
+
+// noteRounding warns of the numbers that have no stated error. Rounding makes much of the proven
+// error real, whereas the noise of an honest node is far smaller.
+func noteRounding(replies []Reply, rounding float64) {
+	for i, reply := range replies {
+		if reply.Err != nil || len(reply.Precision.Numbers) >= len(reply.Answer.Numbers) {
+			continue
+		}
+
+		notice := fmt.Sprintf("the Brain's raw scores were rounded by up to %.2g so that the proof can "+
+			"be passed on, and the effect on this answer's numbers is not known", rounding)
+		replies[i].notices = append(reply.notices, notice)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
 	"github.com/cerberus-host/cerberus/internal/clock"
@@ -21,6 +22,18 @@ func Numbers() []string { return []string{"age", "sex", "chol", "home"} }
 
 // StartNode starts a node that has the Brain, with the named parameter set.
 func StartNode(tb testing.TB, params string) *hosttest.Node {
+	tb.Helper()
+	return startNode(tb, params, nil)
+}
+
+// StartProvingNode starts a node that has the Brain, and proves under a development setup.
+func StartProvingNode(tb testing.TB) *hosttest.Node {
+	tb.Helper()
+	setup := hosttest.Setup(tb)
+	return startNode(tb, hosttest.Params, func(o *host.Options) { o.Setup = setup })
+}
+
+func startNode(tb testing.TB, params string, change func(*host.Options)) *hosttest.Node {
 	tb.Helper()
 	m := hosttest.SquareManifest(Name)
 	m.Params = params
@@ -39,7 +52,7 @@ func StartNode(tb testing.TB, params string) *hosttest.Node {
 		tb.Fatal(err)
 	}
 
-	node := hosttest.Start(tb, clock.System, nil)
+	node := hosttest.Start(tb, clock.System, change)
 	node.Install(1, module)
 	return node
 }

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// A proof token is a bundle's digest and a tag, in base64url.
-	tagBytes   = 16
+	// A proof token is a bundle's digest and a tag, in base64url. Its length is not that of a task.
+	tagBytes   = 22
 	tokenBytes = abi.DigestBytes + tagBytes
 
 	// proofsAtOnce bounds the bundles in memory, each of which takes several times its size.

@@ -17,7 +17,7 @@ const (
 	// fixedBytes holds the module, the price and the short fields, and textBytes the notices.
 	fixedBytes, textBytes = 160, 256
 	// taskBytes holds the task and the proof token of a public Brain.
-	taskBytes = 140
+	taskBytes = 144
 	// numberBytes and reasonBytes hold a score or a reason apart from its name.
 	numberBytes, reasonBytes = 15, 27
 	// nameBytes is assumed for a name that the manifest does not declare.
