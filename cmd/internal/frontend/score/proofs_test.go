@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 const (
@@ -145,6 +146,21 @@ func TestProofs(t *testing.T) {
 		}
 		calls.Wait()
 	})
+}
+
+// A restore installs a snapshot, which the restarted node then loads.
+func TestProofsSurviveARestoreAndARestart(t *testing.T) {
+	node, store := requesttest.StartProvingNode(t), client.NewMemStore()
+	r := newProofRig(t, node.URL, store, true)
+	token := r.scoreAs(alice, 1).GetProofToken()
+	r.drain()
+	r.buyer.Close()
+
+	backup := must(node.Admin.Nodes.CreateBackup(t.Context(), new(cerberusv1.CreateBackupRequest)))
+	must(node.Admin.Nodes.RestoreBackup(t.Context(), &cerberusv1.RestoreBackupRequest{Digest: backup.GetDigest()}))
+	node = node.Restart(nil)
+
+	newProofRig(t, node.URL, store, true).wantProof(http.StatusOK, `"bundle"`, alice, token)
 }
 
 func TestSealedBrainsHaveNoProofs(t *testing.T) {
