@@ -81,6 +81,27 @@ func TestNamedAccuracyCanBeReached(t *testing.T) {
 	}
 }
 
+// Raised one at a time, these two series pass at the degrees 11 and 5, which need a further level.
+func TestEvenDegreesSaveALevel(t *testing.T) {
+	p := nativePlanner(func(b *calc.Brain) {
+		income := calc.Encrypt(b.Number("income", 2000, 10000, ""))
+		rent := calc.Encrypt(b.Number("rent", 0, 2000, ""))
+		loans := calc.Encrypt(b.Number("loans", 0, 1500, ""))
+		children := calc.Encrypt(b.Number("children", 0, 4, ""))
+
+		housing := rent.Max(children.Mul(150).Add(600))
+		b.Answer("share", housing.Add(loans).Div(income).Decrypt(0.02), "")
+	})
+
+	b, err := p.planBrain(t.Context(), Sources{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := b.Accuracy[0].Degrees; !slices.Equal(got, []int{7, 7}) {
+		t.Errorf("got the degrees %v", got)
+	}
+}
+
 func TestAdviceCoversEveryOutputAndVariant(t *testing.T) {
 	twoOutputs := func(first, second float64) planner {
 		return nativePlanner(func(b *calc.Brain) {

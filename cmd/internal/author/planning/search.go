@@ -32,7 +32,7 @@ func layoutsFor(degrees []int) []layout {
 //
 // A higher degree shrinks the error of a fit, but amplifies the room that a proof leaves. So the
 // search raises one degree at a time, that of the series which causes most of the error, and stops
-// at the first degrees that pass.
+// at the first degrees that pass, unless even ones are cheaper.
 type search struct {
 	*laboratory
 
@@ -64,14 +64,47 @@ func (s *search) run(ctx context.Context) (*trial, error) {
 		}
 
 		before := s.closest
-		if passed, err := s.cheapest(ctx, usual); passed != nil || err != nil {
-			return passed, err
+		passed, err := s.cheapest(ctx, usual)
+		if err != nil {
+			return nil, err
 		}
+		if passed != nil {
+			return s.even(ctx, passed)
+		}
+
 		if setbacks++; s.closest != before {
 			setbacks = 0
 		}
 	}
 	return s.reconsider(ctx, unjudged)
+}
+
+// even returns the cheaper of a trial that passes, and one whose series all have the degree below
+// its highest. Raising one series at a time can give it a level that raising another would save.
+func (s *search) even(ctx context.Context, passed *trial) (*trial, error) {
+	degrees, offered := passed.layout.Degrees, offeredDegrees()
+	if len(degrees) < 2 || slices.Max(degrees) <= degreeMin {
+		return passed, nil
+	}
+
+	lower := offered[slices.Index(offered, slices.Max(degrees))-1]
+	if slices.Min(degrees) >= lower { // The search has been there.
+		return passed, nil
+	}
+
+	usual, err := s.plan(ctx, s.variant, layoutsFor(slices.Repeat([]int{lower}, len(degrees)))[0])
+	if err != nil {
+		return nil, err
+	}
+	if _, ratio := usual.fitExcess(s.sealed()); !(ratio < 1) {
+		return passed, nil
+	}
+
+	other, err := s.cheapest(ctx, usual)
+	if err != nil || other != nil && other.work < passed.work {
+		return other, err
+	}
+	return passed, nil
 }
 
 // reconsider judges the degrees whose usual fit alone has missed the accuracy. One of them may be
