@@ -204,7 +204,7 @@ func (b *Brain) decodeAll(
 			if list[i].Err == nil && groups > 0 {
 				list[i].Reasons = reasonsOf(b.texts.Reasons, values[i], e.rounding)
 			}
-			if notice := list[i].Precision.LabelNotice(); notice != "" {
+			if notice := b.labelNotice(list[i].Precision); notice != "" {
 				enc.notices = append(enc.notices, notice)
 			}
 			enc.notices = append(enc.notices, b.guessNotices(values[i])...)

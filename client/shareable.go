@@ -29,6 +29,9 @@ const ShareableFor = time.Hour
 // includes.
 const shareableKeySetBytesMax = 256 << 20
 
+// roundingStepsMin is the fewest rounded values that an output must have between zero and its bound.
+const roundingStepsMin = 16
+
 // keyScoresMax returns the number of rounded scores that a renewed key may open.
 func keyScoresMax(p *fhe.Params) int { return p.N() / 8 }
 
@@ -52,40 +55,66 @@ func (b *Brain) places(d *derived, args abi.Args) int {
 // checkShareable makes a shareable public Brain wait for its proofs, and refuses it if its answers
 // would have none or could not be passed on safely.
 func (b *Brain) checkShareable(ctx context.Context) error {
-	refuse := func(format string, args ...any) error {
-		return fmt.Errorf("%w: the proofs of %s cannot be passed on: %s", ErrUsage, b.name,
-			fmt.Sprintf(format, args...))
-	}
-
 	switch {
 	case !b.shareable:
 		return nil
 	case b.language != nil || b.manifest.NeedsRerun():
-		return refuse("nodes do not prove this kind of Brain; serve it without --proofs")
+		return b.notShareable("nodes do not prove this kind of Brain; serve it without --proofs")
 	case b.attest != AttestDefault && b.attest != AttestWait:
-		return refuse("each must be verified before its answer is decrypted; omit --attest")
+		return b.notShareable("each must be verified before its answer is decrypted; omit --attest")
 	case b.setup.IsZero():
-		return refuse("the cluster has no proving setup; its operator can add one (`cerberus setup`)")
+		return b.notShareable("the cluster has no proving setup; its operator can add one " +
+			"(`cerberus setup --help`)")
 	}
 	b.attest = AttestWait
 
 	for _, args := range b.manifest.Combinations() {
-		d, err := b.derive(ctx, args)
-		if err != nil {
-			return err
-		}
-
-		params := d.plan.Params
-		if n, most := b.scoresPerRow(args), keyScoresMax(params); n > most {
-			return refuse("one answer has %d scores, and a key may reveal only %d; serve it without "+
-				"--proofs", n, most)
-		}
-		if size := b.keyOrder(d.plan).Need.Bytes(params); size > shareableKeySetBytesMax {
-			return refuse("each would include %d MiB of evaluation keys, and the limit is %d; serve it "+
-				"without --proofs", size>>20, shareableKeySetBytesMax>>20)
+		for _, derive := range []func(context.Context, abi.Args) (*derived, error){b.derive, b.deriveMany} {
+			d, err := derive(ctx, args)
+			if err != nil {
+				return err
+			}
+			if err := b.checkShareablePlan(ctx, d, args); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+func (b *Brain) checkShareablePlan(ctx context.Context, d *derived, args abi.Args) error {
+	params := d.plan.Params
+	if n, most := b.scoresPerRow(args), keyScoresMax(params); n > most {
+		return b.notShareable("one answer has %d scores, and a key may reveal only %d; serve it without "+
+			"--proofs", n, most)
+	}
+	if size := b.keyOrder(d.plan).Need.Bytes(params); size > shareableKeySetBytesMax {
+		return b.notShareable("each would include %d MiB of evaluation keys, and the limit is %d; serve "+
+			"it without --proofs", size>>20, shareableKeySetBytesMax>>20)
+	}
+
+	compiled, err := b.constants(ctx, args, d)
+	if err != nil {
+		return err
+	}
+	noise, err := compiled.Guarantee()
+	if err != nil {
+		return b.notShareable("its error has no bound (%v); serve it without --proofs", err)
+	}
+
+	steps := provenBounds(noise)
+	for _, output := range b.manifest.OutputsFor(args) {
+		if step := steps[output.Name]; !(step > 0 && step*roundingStepsMin <= float64(output.Bound)) {
+			return b.notShareable("output %s is at most %v, and rounding it to its proven error of %.2g "+
+				"would leave too little; serve it without --proofs", output.Name, output.Bound, step)
+		}
+	}
+	return nil
+}
+
+func (b *Brain) notShareable(format string, args ...any) error {
+	reason := fmt.Sprintf(format, args...)
+	return fmt.Errorf("%w: the proofs of %s cannot be passed on: %s", ErrUsage, b.name, reason)
 }
 
 // unlessShareable refuses a feature that needs the key after this process has ended.
@@ -177,4 +206,12 @@ func noteRounding(replies []Reply, rounding float64) {
 			"be passed on, and the effect on this answer's numbers is not known", rounding)
 		replies[i].notices = append(reply.notices, notice)
 	}
+}
+
+// labelNotice is [Precision.LabelNotice], without advice that a shareable Brain would refuse.
+func (b *Brain) labelNotice(p *Precision) string {
+	if b.shareable && p != nil && p.Label == LabelOpen && !p.Borderline {
+		return "the label is open: encryption, or the rounding of the scores, may have changed it"
+	}
+	return p.LabelNotice()
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	w "github.com/cerberus-host/cerberus/host/wasmtest"
 )
 
 // openShareable starts a node that proves, installs a Brain, and opens it as a shareable one.
@@ -145,6 +146,20 @@ func TestShareableLinearRows(t *testing.T) {
 		if p := reply.Precision; p.Numbers["z"] < 0.99*p.Scores {
 			t.Errorf("the stated error omits the rounding: %+v", p)
 		}
+	}
+}
+
+func TestShareableRefusesCoarseRounding(t *testing.T) {
+	m := hosttest.SquareManifest("coarse")
+	m.ToleranceBits = 0
+	m.Inputs[0].Bound, m.Outputs[0].Bound = 1<<10, 1
+	node := provingNode(t)
+	cube := w.Cat(inputX(), inputX(), w.Call(callMul), inputX(), w.Call(callMul))
+	node.Install(2, guestWith(t, m, honest(), cube, nil))
+
+	_, err := newTrier(t, node.URL).Open(t.Context(), "coarse", client.OpenOptions{Shareable: true})
+	if !errors.Is(err, client.ErrUsage) || !strings.Contains(err.Error(), "would leave too little") {
+		t.Errorf("got %v", err)
 	}
 }
 

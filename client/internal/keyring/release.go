@@ -14,6 +14,9 @@ import (
 // revokeTimeout bounds the wait for a revocation. A key set that stays expires in time.
 const revokeTimeout = 5 * time.Second
 
+// revokeRetryDelay is the least time until an unanswered revocation of a lingering set is repeated.
+const revokeRetryDelay = time.Minute
+
 // Retain adds a reference to a renewed key.
 func (r *Keyring) Retain(o Order) {
 	r.renewedMu.Lock()
@@ -62,8 +65,8 @@ func (r *Keyring) RevokeDue(ctx context.Context) {
 	}
 	r.renewedMu.Unlock()
 
-	if !set.IsZero() {
-		r.Revoke(ctx, set)
+	if !set.IsZero() && !r.revoke(ctx, set) {
+		r.revokeAfter(set, revokeRetryDelay)
 	}
 }
 
@@ -95,13 +98,18 @@ func (r *Keyring) unref(o Order) abi.Digest {
 
 // Revoke deletes a key set from the cluster, even if ctx has ended.
 func (r *Keyring) Revoke(ctx context.Context, set abi.Digest) {
+	if r.revoke(ctx, set) {
+		r.temporary.Delete(set)
+	}
+}
+
+// revoke reports whether a node has responded.
+func (r *Keyring) revoke(ctx context.Context, set abi.Digest) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
 	defer cancel()
 
 	_, err := r.blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: set[:]})
-	if !base.Unanswered(err) {
-		r.temporary.Delete(set)
-	}
+	return !base.Unanswered(err)
 }
 
 // MarkTemporary marks a key set that may never be used after this process.

@@ -3,9 +3,12 @@ package keyring
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"slices"
 	"testing"
 	"time"
+
+	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -19,11 +22,16 @@ type revocations struct {
 	cerberusv1connect.BlobServiceClient
 
 	sets []abi.Digest
+	away bool
 }
 
 func (r *revocations) RevokeBlob(
 	_ context.Context, req *cerberusv1.RevokeBlobRequest,
 ) (*cerberusv1.RevokeBlobResponse, error) {
+	if r.away {
+		return nil, connect.NewError(connect.CodeUnavailable, errors.New("no node"))
+	}
+
 	r.sets = append(r.sets, abi.Digest(req.GetDigest()))
 	return new(cerberusv1.RevokeBlobResponse), nil
 }
@@ -78,6 +86,11 @@ func TestKeySetsLinger(t *testing.T) {
 	want("within the hour")
 
 	now = now.Add(time.Second)
+	revoked.away = true
+	want("during an outage")
+
+	now = now.Add(revokeRetryDelay)
+	revoked.away = false
 	want("after the hour", prepared[0])
 
 	r.RevokeTemporary()

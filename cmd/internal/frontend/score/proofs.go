@@ -72,6 +72,28 @@ func (p proofs) bundleOf(token, apiKey string) (abi.Digest, error) {
 	return bundle, nil
 }
 
+// limit lets calls of GetProof wait for their turn. It wraps the whole handler, because a bundle
+// stays in memory until the response has been written.
+func (p proofs) limit(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if p.fetching.Acquire(r.Context(), 1) != nil {
+			return // The caller has left.
+		}
+		defer p.fetching.Release(1)
+
+		next.ServeHTTP(w, r)
+	})
+}
+
+// repliesName returns the name under which a model's replies are stored. A server with proofs has
+// its own, because its results are shown to outsiders, and those of other servers are exact.
+func (s *Server) repliesName(m *model) string {
+	if s.config.Gateway.Shareable() {
+		return m.Name + " rounded"
+	}
+	return m.Name
+}
+
 func apiKeyOf(info connect.CallInfo) string {
 	return loopback.BearerToken(&http.Request{Header: info.RequestHeader()})
 }
@@ -102,12 +124,6 @@ func (s *Server) GetProof(
 	if err != nil {
 		return nil, err
 	}
-
-	if s.proofs.fetching.Acquire(ctx, 1) != nil {
-		return nil, ctx.Err()
-	}
-	// The bundle is in memory until the response has been written, which ends the context.
-	context.AfterFunc(ctx, func() { s.proofs.fetching.Release(1) })
 
 	pack, task, err := s.config.Gateway.Client().ExportBundle(ctx, digest)
 	if err != nil {

@@ -134,6 +134,17 @@ func TestProofs(t *testing.T) {
 		exact.wantProof(http.StatusBadRequest, "start it with --proofs", alice, token)
 	})
 
+	t.Run("exact scores are not replayed", func(t *testing.T) {
+		exact := newProofRig(t, node, store, false)
+		stored := exact.scoreAs(alice, 1, keyHeader, "second")
+
+		rounding := newProofRig(t, node, store, true)
+		rounding.replies = exact.replies
+		if got := rounding.scoreAs(alice, 1, keyHeader, "second"); got.GetTask() == stored.GetTask() {
+			t.Errorf("got the stored result %v", got)
+		}
+	})
+
 	t.Run("concurrent calls share no task", func(t *testing.T) {
 		var tasks sync.Map
 		var calls sync.WaitGroup

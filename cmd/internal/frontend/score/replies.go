@@ -102,7 +102,7 @@ func (s *Server) answerOnce(
 	terms, _ := m.terms()
 	price, _ := typed.ParseAmount(terms) // The client has checked it.
 	request := replies.Request{
-		Cluster: m.brain.Cluster(), Model: m.Name, Key: c.key, Digest: digest,
+		Cluster: m.brain.Cluster(), Model: s.repliesName(m), Key: c.key, Digest: digest,
 		Rows: len(rows), RowBytes: codec.limit, Price: uint64(price), Pin: m.pin(),
 		OnLoss: func(rows int, price uint64, cause string) {
 			s.reportLoss(m, int64(rows), typed.Amount(price)*typed.Amount(rows), cause)

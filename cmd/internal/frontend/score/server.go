@@ -191,6 +191,7 @@ func (s *Server) routes() http.Handler {
 	prefix, scores := scorev1connect.NewScoreServiceHandler(s, limits,
 		connect.WithCodec(jsonCodec{"json"}), connect.WithCodec(jsonCodec{"json; charset=utf-8"}))
 	keyed.Handle(prefix, s.afterStart(scores))
+	keyed.Handle(scorev1connect.ScoreServiceGetProofProcedure, s.afterStart(s.proofs.limit(scores)))
 	for _, base := range []string{"", "/models/{model}"} {
 		keyed.Handle("POST "+base+"/invocations", s.afterStart(http.HandlerFunc(s.invoke)))
 	}
