@@ -29,7 +29,7 @@ const ShareableFor = time.Hour
 // includes.
 const shareableKeySetBytesMax = 256 << 20
 
-// roundingStepsMin is the fewest rounded values that an output must have between zero and its bound.
+// roundingStepsMin is the fewest rounded values that an output must have up to its bound.
 const roundingStepsMin = 16
 
 // keyScoresMax returns the number of rounded scores that a renewed key may open.
@@ -69,11 +69,16 @@ func (b *Brain) checkShareable(ctx context.Context) error {
 	b.attest = AttestWait
 
 	for _, args := range b.manifest.Combinations() {
-		for _, derive := range []func(context.Context, abi.Args) (*derived, error){b.derive, b.deriveMany} {
-			d, err := derive(ctx, args)
-			if err != nil {
-				return err
-			}
+		one, err := b.derive(ctx, args)
+		if err != nil {
+			return err
+		}
+		many, err := b.deriveMany(ctx, args)
+		if err != nil {
+			return err
+		}
+
+		for _, d := range []*derived{one, many} {
 			if err := b.checkShareablePlan(ctx, d, args); err != nil {
 				return err
 			}
@@ -204,7 +209,7 @@ func noteRounding(replies []Reply, rounding float64) {
 
 		notice := fmt.Sprintf("the Brain's raw scores were rounded by up to %.2g so that the proof can "+
 			"be passed on, and the effect on this answer's numbers is not known", rounding)
-		replies[i].notices = append(reply.notices, notice)
+		replies[i].notices = append(replies[i].notices, notice)
 	}
 }
 

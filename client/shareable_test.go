@@ -84,7 +84,8 @@ func TestShareableKeysAreRenewed(t *testing.T) {
 	}
 
 	rowsMax := params.N() / 8 / hosttest.SquareLength
-	if _, err := brain.AskMany(t.Context(), slices.Repeat(texts(3), rowsMax+1)); !errors.Is(err, client.ErrRoom) {
+	_, err = brain.AskMany(t.Context(), slices.Repeat(texts(3), rowsMax+1))
+	if !errors.Is(err, client.ErrRoom) {
 		t.Errorf("a task has more scores than a key may open: %v", err)
 	}
 
@@ -102,7 +103,8 @@ func TestShareableKeysAreRenewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if set := keySetOf(t, u, stored.Task); set == keySetOf(t, u, first.Task) || set == keySetOf(t, u, next.Task) {
+	set := keySetOf(t, u, stored.Task)
+	if set == keySetOf(t, u, first.Task) || set == keySetOf(t, u, next.Task) {
 		t.Error("exact scores were opened under a shareable key")
 	}
 
@@ -172,12 +174,14 @@ func TestShareableNeedsVerifiedProofs(t *testing.T) {
 		}
 	}
 
-	for _, mode := range []client.AttestMode{client.AttestNone, client.AttestLater, client.AttestRerun} {
+	unverified := []client.AttestMode{client.AttestNone, client.AttestLater, client.AttestRerun}
+	for _, mode := range unverified {
 		_, err := u.Open(t.Context(), "lengths", client.OpenOptions{Shareable: true, Attest: mode})
 		refused(err, "omit --attest")
 	}
 
-	_, err := newUser(t, square(t).URL).Open(t.Context(), "square", client.OpenOptions{Shareable: true})
+	unproven := newUser(t, square(t).URL)
+	_, err := unproven.Open(t.Context(), "square", client.OpenOptions{Shareable: true})
 	refused(err, "no proving setup")
 
 	_, err = brain.Submit(t.Context(), []byte("a"))

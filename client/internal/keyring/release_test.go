@@ -38,8 +38,8 @@ func (r *revocations) RevokeBlob(
 
 func TestKeySetsLinger(t *testing.T) {
 	ctx, now, revoked := t.Context(), time.Unix(0, 0), new(revocations)
-	env := &base.Env{Store: new(base.MemStore), Rand: rand.Reader, Now: func() time.Time { return now }}
-	r := New(env, revoked)
+	clock := func() time.Time { return now }
+	r := New(&base.Env{Store: new(base.MemStore), Rand: rand.Reader, Now: clock}, revoked)
 
 	params, err := fhe.ParamsByName("ckks-13")
 	if err != nil {

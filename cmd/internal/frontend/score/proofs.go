@@ -141,7 +141,8 @@ func (s *Server) GetProof(
 func proofError(err error) error {
 	// A node denies the bundle of a task with a price once the task is no longer a recent one.
 	gone := []string{"unknown_blob", "blob_revoked", "permission_denied"}
-	if refusal, ok := errors.AsType[*client.RPCError](err); ok && slices.Contains(gone, refusal.Reason) {
+	refusal, ok := errors.AsType[*client.RPCError](err)
+	if ok && slices.Contains(gone, refusal.Reason) {
 		return withCode(proofExpired, errorf(connect.CodeNotFound, "the cluster no longer has this "+
 			"proof; score the row again, and fetch its proof at once"))
 	}

@@ -68,7 +68,8 @@ func (r *rig) scoreAs(caller string, age float64, headers ...string) *scorev1.Re
 	}
 
 	// This Brain's numbers have no stated error.
-	if noted := strings.Contains(fmt.Sprint(first.GetNotices()), "were rounded"); noted != r.config.Gateway.Shareable() {
+	noted := strings.Contains(fmt.Sprint(first.GetNotices()), "were rounded")
+	if noted != r.config.Gateway.Shareable() {
 		r.t.Errorf("got the notices %q", first.GetNotices())
 	}
 	return first
@@ -114,7 +115,7 @@ func TestProofs(t *testing.T) {
 		newProofRig(t, node, client.NewMemStore(), true).wantProof(http.StatusForbidden, "", alice, token)
 	})
 
-	t.Run("mistakes", func(t *testing.T) {
+	t.Run("mistakes", func(*testing.T) {
 		for _, wrong := range []string{"", token[1:], "!" + token[1:], result.GetTask()} {
 			r.wantProof(http.StatusBadRequest, "must be the proofToken", alice, wrong)
 		}
@@ -168,7 +169,8 @@ func TestProofsSurviveARestoreAndARestart(t *testing.T) {
 	r.buyer.Close()
 
 	backup := must(node.Admin.Nodes.CreateBackup(t.Context(), new(cerberusv1.CreateBackupRequest)))
-	must(node.Admin.Nodes.RestoreBackup(t.Context(), &cerberusv1.RestoreBackupRequest{Digest: backup.GetDigest()}))
+	restore := &cerberusv1.RestoreBackupRequest{Digest: backup.GetDigest()}
+	must(node.Admin.Nodes.RestoreBackup(t.Context(), restore))
 	node = node.Restart(nil)
 
 	newProofRig(t, node.URL, store, true).wantProof(http.StatusOK, `"bundle"`, alice, token)
