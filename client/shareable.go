@@ -68,6 +68,10 @@ func (b *Brain) checkShareable(ctx context.Context) error {
 	}
 	b.attest = AttestWait
 
+	if _, err := b.proving(ctx); err != nil { // A server should not start with an untrusted setup.
+		return err
+	}
+
 	for _, args := range b.manifest.Combinations() {
 		one, err := b.derive(ctx, args)
 		if err != nil {

@@ -184,6 +184,11 @@ func TestShareableNeedsVerifiedProofs(t *testing.T) {
 	_, err := unproven.Open(t.Context(), "square", client.OpenOptions{Shareable: true})
 	refused(err, "no proving setup")
 
+	_, err = newUser(t, u.Node()).Open(t.Context(), "lengths", client.OpenOptions{Shareable: true})
+	if !errors.Is(err, client.ErrSetup) {
+		t.Errorf("opened with an untrusted setup: %v", err)
+	}
+
 	_, err = brain.Submit(t.Context(), []byte("a"))
 	refused(err, "a detached question needs a lasting key")
 
