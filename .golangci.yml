@@ -274,7 +274,7 @@ linters:
           - forbidigo
         text: golden files share
       # Programs print, exit and read the clock.
-      - path: ^(cmd/cerberus[a-z-]*|cmd/internal/(bench|cli|command)|test|tools/[a-z]+|library/train|plugins/[a-z-]+/train)/
+      - path: ^(cmd/cerberus[a-z-]*|cmd/internal/(bench|cli|command)|examples|test|tools/[a-z]+|library/train|plugins/[a-z-]+/train)/
         linters:
           - forbidigo
         text: (prints nothing|ends the process|clock as a parameter)

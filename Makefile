@@ -233,7 +233,7 @@ SLOW_FILES       := slowtest\.(Only|Or|Asked|Late)\b|go:build.*slow|/fhe/fhetest
 CONCURRENT_FILES := ^\s*go \w|\.Go\b|"sync(/atomic)?"|/(hosttest|raftstoretest)"|slowtest\.Heavy
 
 .PHONY: test-slow
-test-slow: list-skipped test-next test-upgrade test-service test-survey test-tariffs $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
+test-slow: list-skipped test-next test-upgrade test-service test-survey test-tariffs $(TOOLS)/goreleaser $(TOOLS)/grpcurl ## Run the slow tests: full parameter sets, every crash point, upgrades
 	@go test -vet=off -tags slow -timeout 120m $(call selected,$(SLOW_FILES))
 
 # PKG is the package that `make stress` tests, RUN a pattern for its tests, and COUNT their runs.
@@ -343,6 +343,7 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 	before=$$(git status --porcelain)
 	go mod tidy -diff
 	(cd $(FAULTS) && go mod tidy -diff)
+	(cd examples/go && go mod tidy -diff)
 	tools/lint.sh
 	(cd tools/api && go mod tidy -diff && go test -vet=off ./...)
 	# With the flags that Brains are built with, so that the tests find the standard library compiled.
@@ -707,11 +708,20 @@ npm: $(NODE_TOOLS) ## Write the npm packages, one with the program for each of T
 	rm -f dist/cerberus-host-*.tgz
 	go run ./tools/release -only npm -out dist -targets '$(TARGETS)' -version '$(VERSION)'
 
+NODE_EXAMPLE       := examples/typescript
+NODE_EXAMPLE_TOOLS := $(NODE_EXAMPLE)/node_modules/.package-lock.json
+
+$(NODE_EXAMPLE_TOOLS): $(NODE_EXAMPLE)/package-lock.json
+	cd $(NODE_EXAMPLE) && npm ci --silent --include=dev
+
 .PHONY: check-node
-check-node: $(NODE_TOOLS) ## Lint the Node package and its tests, and check their types (needs npm)
+check-node: $(NODE_TOOLS) $(NODE_EXAMPLE_TOOLS) ## Lint the Node package, its tests and the TypeScript example, and check their types (needs npm)
 	cd js
 	node_modules/.bin/biome ci --error-on-warnings .
 	node_modules/.bin/tsc -p test --noEmit
+	cd $(CURDIR)/$(NODE_EXAMPLE)
+	$(CURDIR)/js/node_modules/.bin/biome ci --error-on-warnings .
+	npm run --silent build
 
 # The directory with the packages that `make test-node` installs, such as dist after `make npm`. By
 # default it packs a script that executes bin/cerberus, since npm takes 10 s to compress a program.

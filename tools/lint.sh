@@ -42,16 +42,16 @@ else
   export GOLANGCI_LINT_CACHE=$checkout/bin/lint-cache
 fi
 
-# In one workspace, the packages that both modules use are analysed only once.
+# In one workspace, the packages that several modules use are analysed only once.
 export GOWORK=$PWD/bin/lint.work
 mkdir -p bin
 rm -f "$GOWORK"
-go work init . ./test/faults
+go work init . ./test/faults ./examples/go
 
 if (($#)); then
   lint "$@"
 else
-  lint ./... ./test/faults/...
+  lint ./... ./test/faults/... ./examples/go/...
   cd tools/api
   GOWORK=off lint ./...
 fi

@@ -13,7 +13,7 @@ if grep -q '\.md$' <<<"$files"; then
   go test -count=1 -vet=off -run '^TestRepository$' ./tools/internal/lint || status=$?
 fi
 if grep -q '\.py$' <<<"$files"; then make check-python || status=$?; fi
-if grep -q '^js/' <<<"$files"; then make check-node || status=$?; fi
+if grep -qE '^(js|examples/typescript)/' <<<"$files"; then make check-node || status=$?; fi
 
 # A file belongs to the nearest package above it, which covers testdata and embedded files. Only a
 # change outside the tests affects the importers.

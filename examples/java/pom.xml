@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A client of `cerberus serve`, generated from score.proto. See docs/score/http.md. -->
+<!-- A client of `cerberus serve`, generated from score.proto. See docs/score/connect.md. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>
