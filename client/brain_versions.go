@@ -139,19 +139,35 @@ func (c *Client) preferPinned(cluster, ref string, active *found) *found {
 	return active
 }
 
-// noticeKept tells that a kept version was selected. It does so once for each active version, since
-// a server looks its Brains up again and again.
+// noticeKept tells that a kept version was selected.
 func (c *Client) noticeKept(ctx context.Context, ref string, f *found) {
 	if !isKept(f.version) {
 		return
 	}
 
 	active := fmt.Sprintf("%s@sha256:%.32x", ref, f.GetBrain().GetActiveModule())
-	if _, told := c.keptNotices.LoadOrStore(f.module.String()+active, true); told {
+	c.noticeOnce(ctx, f.module, active, fmt.Sprintf("%s has a new active version; you stay with the "+
+		"pinned %s until its author retires it. Review the new one with `cerberus brains %s`, then "+
+		"switch with --accept-new, or by its digest if you name one", ref,
+		base.Clean(f.version.GetVersion()), active))
+}
+
+// noticeKeptSeal tells that a pinned module is asked under another name than the caller gave.
+func (c *Client) noticeKeptSeal(ctx context.Context, named, kept *Seal) {
+	if named.Kind != SealBrain || named.Subject == kept.Subject {
 		return
 	}
-	c.event(ctx, Event{Phase: phases.KeptVersion, Detail: fmt.Sprintf("%s has a new active version; "+
-		"you stay with the pinned %s until its author retires it. Review the new one with `cerberus "+
-		"brains %s`, then switch with --accept-new, or by its digest if you name one", ref,
-		base.Clean(f.version.GetVersion()), active)})
+
+	active := named.Name + "@" + named.Subject.String()
+	c.noticeOnce(ctx, kept.Subject, active, fmt.Sprintf("%s has a new active version; you stay with "+
+		"the pinned one, which is kept as %s until its author retires it. Review the new one with "+
+		"`cerberus brains %s`, then switch by its digest", named.Name, kept.Name, active))
+}
+
+// noticeOnce sends one notice for each pinned and active version, since a server looks its Brains
+// up again and again.
+func (c *Client) noticeOnce(ctx context.Context, pinned abi.Digest, active, text string) {
+	if _, told := c.keptNotices.LoadOrStore(pinned.String()+active, true); !told {
+		c.event(ctx, Event{Phase: phases.KeptVersion, Detail: text})
+	}
 }

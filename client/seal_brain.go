@@ -112,6 +112,7 @@ func (c *Client) findAny(
 			return nil, nil, fmt.Errorf("%w: Brain %s runs %s, %w %s, which its author no longer offers",
 				ErrRefused, s.Name, s.Subject, ErrNotPinned, pin)
 		}
+		c.noticeKeptSeal(ctx, s, kept)
 		s = kept
 	}
 	record := &cerberusv1.Brain{Number: uint32(s.Brain), Name: s.Name, Price: s.Price}

@@ -98,6 +98,9 @@ func (s *sealSource) renew(ctx context.Context, pinned, begun bool) {
 	case kept == nil:
 	case pinned:
 		ref.Store(kept)
+		if active, err := s.client.Seal(ctx, ref.name, SealOptions{Author: kept.Author}); err == nil {
+			s.client.noticeKeptSeal(ctx, active, kept)
+		}
 	default:
 		s.ref.Store(newSealRef(kept))
 	}

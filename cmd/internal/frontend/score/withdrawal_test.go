@@ -1,9 +1,11 @@
 package score
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -25,4 +27,21 @@ func TestServerRecoversFromAWithdrawal(t *testing.T) {
 	must(r.author.PublishSealedBrain(ctx, old.Module, old.Model, client.SealTerms{}))
 	r.refresh(ctx, r.models[0], -time.Hour)
 	r.want(200, r.models[0].Module, scorePath, oneRow)
+}
+
+func TestServerLogsTheReleaseOfASealOnce(t *testing.T) {
+	r, ctx := newRig(t), t.Context()
+	next := blindtest.New(t, withAdvisoryRange)
+	must(0, r.author.KeepSeal(ctx, "risk", "risk-1"))
+	must(r.author.PublishSealedBrain(ctx, next.Module, next.Model, client.SealTerms{}))
+
+	for range 2 {
+		r.want(200, r.models[0].Module, scorePath, oneRow)
+	}
+	r.drain()
+
+	notice := "`cerberus brains risk@" + abi.SumDigest(next.Module).String()
+	if log := r.log.String(); strings.Count(log, notice) != 1 {
+		t.Errorf("want one notice of the new version, got\n%s", log)
+	}
 }
