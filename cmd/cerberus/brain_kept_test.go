@@ -8,14 +8,17 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host"
+	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -126,6 +129,73 @@ func TestKeptVersion(t *testing.T) {
 		"warning: version 2.0.0 .* is withdrawn")
 	r.follow(warning, "To undo", "./2.0.0.wasm")
 	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
+}
+
+// A kept version answers after a start from a snapshot. In a cluster that is made from a backup,
+// each version is reported and repaired on its own.
+func TestKeptVersionIsRecovered(t *testing.T) {
+	slowtest.Only(t)
+	t.Parallel()
+	var snapshots string
+	node := hosttest.Start(t, time.Now, func(o *host.Options) {
+		o.SnapshotEntries, o.SnapshotInterval = 1, 10*time.Millisecond
+		snapshots = filepath.Join(o.Config.DataDir, "raft", "snapshots", "*.snapshot")
+	})
+	r := &restoreRig{newPatient(t, node), t.TempDir()}
+	kept, active := r.buildMood("1.0.0"), r.buildMood("2.0.0")
+	r.do("brain register ./1.0.0.wasm --activate")
+	r.do("brain register ./2.0.0.wasm --activate --keep-previous")
+
+	// The backup is a command, so a snapshot follows it. Of two new ones, the first may have begun
+	// before the update.
+	for _, backup := range []string{"./earlier", "./backup"} {
+		before, _ := filepath.Glob(snapshots)
+		r.do("backup save " + backup)
+		hosttest.Await(t, "a snapshot", func() bool {
+			now, _ := filepath.Glob(snapshots)
+			return slices.ContainsFunc(now, func(s string) bool { return !slices.Contains(before, s) })
+		})
+	}
+	r.nodes[0] = node.Restart(nil)
+	r.do("ask mood@"+kept+" joy --json", kept)
+
+	r.nodes[0] = hosttest.Start(t, time.Now, func(o *host.Options) {
+		o.Config.Admins = append(o.Config.Admins, node.Admin.Key.Address())
+	})
+	r.do("backup restore ./backup --new-cluster --accept-new", "Brain mood is missing",
+		"Brain mood@1.0.0 is missing")
+	r.do("status --accept-new")
+	r.do("brain register ./2.0.0.wasm --brain 1")
+	r.do("ask mood joy --json", active)
+
+	r.sick(exitFailure, "blobs: Brain mood@1.0.0 has lost.*`cerberus brain retire mood@1.0.0`")
+	refusal := r.tells(exitRefused, "ask mood@"+kept+" joy", "mood@1.0.0 needs the blob "+kept)
+	r.follow(refusal, "this kept version", "./1.0.0.wasm")
+	r.do("ask mood@"+kept+" joy --json", kept)
+	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
+}
+
+// On a node that does not mine, a pool's worker runs both versions. Doctor asks the active one, and
+// leaves the home's pin alone.
+func TestKeptVersionOnAWorker(t *testing.T) {
+	slowtest.Only(t)
+	t.Parallel()
+	node := hosttest.Start(t, time.Now, func(o *host.Options) {
+		o.Config.Roles = []string{config.RoleVoter, config.RoleValidator}
+	})
+	r := &restoreRig{newPatient(t, node), t.TempDir()}
+	r.do("pool add ./lab.key")
+	worker, _ := r.start("waiting for tasks", r.args("mine --pool ./lab.key")...)
+	t.Cleanup(func() { _ = worker.Wait() }) // The end of the test kills it.
+
+	kept, active := r.buildMood("1.0.0"), r.buildMood("2.0.0")
+	r.do("brain register ./1.0.0.wasm --activate")
+	r.do("ask mood joy --json", kept)
+	r.do("brain register ./2.0.0.wasm --activate --keep-previous")
+
+	r.do("doctor", "question +mood answered")
+	r.do("tasks --all --json", active)
+	r.do("ask mood joy --json", kept)
 }
 
 // An older node would ignore the new fields, so the client must refuse before it sends them.

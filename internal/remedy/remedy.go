@@ -4,6 +4,7 @@ package remedy
 
 import (
 	"fmt"
+	"strings"
 
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -32,6 +33,11 @@ func Subject(u *cerberusv1.Unavailable) string {
 func Lost(u *cerberusv1.Unavailable) string {
 	switch u.GetKind() {
 	case Brain:
+		if strings.Contains(u.GetName(), "@") {
+			return fmt.Sprintf("Its owner 0x%x or an admin must register this kept version's module "+
+				"again, with `cerberus brain register FILE --brain %d`, or withdraw it with "+
+				"`cerberus brain retire %s`", u.GetAuthor(), u.GetNumber(), u.GetName())
+		}
 		return fmt.Sprintf("Its owner 0x%x or an admin must register the same module again: "+
 			"`cerberus brain register %s.wasm --brain %d`", u.GetAuthor(), u.GetName(), u.GetNumber())
 	case Library, Seal:

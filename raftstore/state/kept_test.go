@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -33,8 +34,10 @@ func TestKeptVersionsInTheView(t *testing.T) {
 	v := goldenStateOf(t, keptScript).View()
 	kept, active := abi.SumDigest([]byte("m1")), abi.SumDigest([]byte("m3"))
 
-	if got := v.Assets(); len(got) != 1 || !slices.Equal(got[0].Blobs, []abi.Digest{active, kept}) {
-		t.Errorf("want the blobs of the active and the kept version, got %+v", got)
+	got := v.Assets()
+	if len(got) != 2 || got[0].Name != "risk" || !slices.Equal(got[0].Blobs, []abi.Digest{active}) ||
+		!strings.HasPrefix(got[1].Name, "risk@") || !slices.Equal(got[1].Blobs, []abi.Digest{kept}) {
+		t.Errorf("want an asset for the active version and one for the kept one, got %+v", got)
 	}
 	if used, idle := v.LastTaskMS(1, kept), v.LastTaskMS(1, active); used != 2000 || idle != 0 {
 		t.Errorf("the last tasks are at %d and %d, want 2000 and 0", used, idle)

@@ -3,7 +3,6 @@ package state
 import (
 	"encoding/hex"
 	"iter"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -22,25 +21,25 @@ type Asset = struct {
 	Final bool
 }
 
-// Assets returns each Brain with its versions in service, the newest collection of each library,
-// the seals, and the setup.
+// Assets returns the versions in service of each Brain, the newest collection of each library, the
+// seals, and the setup. A kept version has the name NAME@VERSION, since it is repaired on its own.
 func (v *View) Assets() []Asset {
 	var list []Asset
 	for _, b := range v.Brains() {
-		var blobs []abi.Digest
 		for _, version := range b.InService() {
-			blobs = append(blobs, version.Module)
-			// Versions often share their model.
-			if !version.Model.IsZero() && !slices.Contains(blobs, version.Model) {
+			name := b.Name
+			if version.State == ModuleKept {
+				name += "@" + version.Name
+			}
+
+			blobs := []abi.Digest{version.Module}
+			if !version.Model.IsZero() {
 				blobs = append(append(blobs, version.Model), version.ModelParts...)
 			}
+			list = append(list, Asset{
+				Kind: "brain", Name: name, Slot: b.ID, Author: v.Owner(&b), Blobs: blobs,
+			})
 		}
-		if len(blobs) == 0 {
-			continue
-		}
-		list = append(list, Asset{
-			Kind: "brain", Name: b.Name, Slot: b.ID, Author: v.Owner(&b), Blobs: blobs,
-		})
 	}
 	for _, l := range v.Libraries() {
 		newest := l.Newest()
