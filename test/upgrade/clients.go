@@ -49,6 +49,7 @@ func (p user) cerberus(ctx context.Context, args ...string) ([]byte, error) {
 // answer holds the checked fields of the output of `cerberus ask --json`.
 type answer struct {
 	Task   string `json:"task"`
+	Module string `json:"module"`
 	Answer struct {
 		Label string `json:"label"`
 	} `json:"answer"`

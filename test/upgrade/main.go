@@ -21,6 +21,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
@@ -46,6 +47,8 @@ type trial struct {
 	built    map[string]bool
 	cluster  *cluster
 	workload *workload
+	// kept is the version of the Brain that stays in service beside the active one.
+	kept abi.Digest
 }
 
 // step is one stage of a trial. It depends on the steps before it.
@@ -60,6 +63,7 @@ func steps() []step {
 		{"start three nodes of the release", (*trial).begin},
 		{"upgrade every node and roll it back, under load", (*trial).upgradeAndRollBack},
 		{"upgrade every node and raise the level, if there is a higher one", (*trial).raise},
+		{"update a Brain and keep its previous version", (*trial).keepVersion},
 		{"upgrade every node to the next binary and raise the level", (*trial).raiseNext},
 		{"open the release's stored data, and prove a result to its client", (*trial).stored},
 		{"ask a Brain with garbled rows through old and new clients and members", (*trial).garbled},

@@ -130,6 +130,9 @@ func (t *trial) raiseNext(ctx context.Context) error {
 	if err := t.secondPlans(ctx, plans); err != nil {
 		return err
 	}
+	if err := t.askKept(ctx); err != nil {
+		return err
+	}
 	last := t.cluster.nodes[size-1]
 	if err := last.stop(); err != nil {
 		return err
