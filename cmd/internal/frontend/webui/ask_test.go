@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"errors"
 	"net/url"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // visitorOf returns a visitor of a page whose client knows a node.
@@ -63,6 +65,64 @@ func TestBrainThatChanged(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The form stays with a kept version, until the user accepts the active one on the page Keys.
+func TestFormStaysWithAKeptVersion(t *testing.T) {
+	node := hosttest.Start(t, time.Now, nil)
+	release := func(version string, keep bool) string {
+		m := hosttest.SquareManifest("square")
+		m.Version = version
+		module := node.Admin.Upload(cerberusv1.BlobKind_BLOB_KIND_MODULE,
+			hosttest.Attach(t, hosttest.SquareCode(), m))
+
+		_, registering := node.Admin.Brains.RegisterModule(t.Context(),
+			&cerberusv1.RegisterModuleRequest{Brain: 1, ModuleDigest: module[:]})
+		_, activating := node.Admin.Brains.ActivateModule(t.Context(),
+			&cerberusv1.ActivateModuleRequest{Brain: 1, ModuleDigest: module[:], KeepPrevious: keep})
+		if err := errors.Join(registering, activating); err != nil {
+			t.Fatal(err)
+		}
+		return module.String()
+	}
+
+	c, err := client.New(client.Config{
+		Node: node.URL, Store: client.NewMemStore(), AllowInsecureParams: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	v := newVisitor(t)
+	v.server.client, v.server.keys.pins = c, c
+
+	ask := func(module string) {
+		t.Helper()
+		if _, page := v.call("GET /view/ask?brain=square", nil); !strings.Contains(page, module) {
+			t.Fatalf("the form is not for %s: %s", module, page)
+		}
+
+		// The module has no decode, so this error shows that the node has run it.
+		_, page := v.call("POST /ask", url.Values{
+			"brain": {"square"}, "module": {module}, "f0": {"a question"},
+		})
+		if text := plainText(v.last(page)); !strings.Contains(text, "no label was set") {
+			t.Fatalf("%s was not run: %s", module, text)
+		}
+	}
+
+	kept := release("1", false)
+	ask(kept)
+	active := release("2", true)
+	ask(kept)
+
+	if _, page := v.call("GET /view/keys", nil); !strings.Contains(page, active) {
+		t.Fatalf("the page Keys does not offer the active version: %s", plainText(page))
+	}
+	v.call("POST /keys/accept", url.Values{
+		"code": {client.ProblemBrainChanged}, "brain": {"square"}, "old": {kept}, "new": {active},
+	})
+	ask(active)
 }
 
 // TestNothingIsAskedWithAFault checks that an invalid form keeps its input and sends no question.
