@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -20,11 +19,7 @@ import (
 //	node HEADING N    restart the node with the command in that block, on loopback
 func TestKeysPage(t *testing.T) {
 	slowtest.Only(t)
-	for _, program := range []string{"curl", "jq", "openssl"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("the page needs %s", program)
-		}
-	}
+	needPrograms(t, "curl", "jq", "openssl")
 	wine, err := filepath.Abs("../internal/author/importer/testdata/trained/wine")
 	if err != nil {
 		t.Fatal(err)
