@@ -3,7 +3,6 @@ package replies
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -82,7 +81,7 @@ func (c *Cache) check(ctx context.Context) {
 	var err error
 	_ = retry(ctx, storeTimeout, func(ctx context.Context) error {
 		err = c.config.Shared.Check(ctx)
-		if errors.Is(err, errEvicts) {
+		if isUnsuitable(err) {
 			return nil
 		}
 		return err

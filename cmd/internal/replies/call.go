@@ -137,8 +137,10 @@ func (k *call) admit(size int64) error {
 		return ErrTooLarge
 	}
 
+	// A full store still has the earlier replies, for which a fallback would pay again.
 	last := k.failure.Load()
-	if last != nil && *last != nil && (k.config.Optional || errors.Is(*last, errEvicts)) {
+	failed := last != nil && *last != nil && !errors.Is(*last, ErrFull)
+	if failed && (k.config.Optional || isUnsuitable(*last)) {
 		return *last
 	}
 

@@ -2,12 +2,15 @@ package replies
 
 import (
 	"context"
+	"crypto/sha256"
+	"crypto/tls"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
@@ -49,11 +52,24 @@ return '1'`
 	renewScript = scriptPrelude + `
 if exists then redis.call('SETRANGE', key, 0, lease) end
 return ''`
+	// Redis refuses the SET whenever it would refuse a new entry. The key is absent, so neither
+	// command changes anything, or makes Redis sync its log.
+	checkScript = scriptPrelude + `
+redis.call('SET', key, '', 'XX')
+redis.call('DEL', key)
+return ''`
 )
+
+// shardSamples is the number of keys with which a check looks for other shards. They all fall into
+// one of two equal shards with a probability of 2^-31.
+const shardSamples = 32
 
 // Redis is a [Store] in Redis or Valkey.
 type Redis struct {
 	client *redis.Client
+	// wantsCertificate reports that the server has asked for a client certificate, and has run no
+	// script since. Its refusal often arrives only as a reset connection.
+	wantsCertificate atomic.Bool
 }
 
 // NewRedis returns the store at a URL, without connecting to it. No error quotes either argument.
@@ -90,6 +106,14 @@ func NewRedis(address, password string) (*Redis, error) {
 	options.DialerRetries = 1
 	options.MaxRetries = -1
 
+	r := new(Redis)
+	if config := options.TLSConfig; config != nil {
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			r.wantsCertificate.Store(true)
+			return new(tls.Certificate), nil // An empty one sends none.
+		}
+	}
+
 	dial := redis.NewDialer(options)
 	options.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
@@ -98,7 +122,8 @@ func NewRedis(address, password string) (*Redis, error) {
 		}
 		return &boundedConn{Conn: conn}, nil
 	}
-	return &Redis{redis.NewClient(options)}, nil
+	r.client = redis.NewClient(options)
+	return r, nil
 }
 
 // Close closes the connections.
@@ -128,12 +153,11 @@ func (r *Redis) Renew(ctx context.Context, name Name) error {
 // Check implements [Store]. It reads the eviction policy from INFO, because managed services
 // disable CONFIG, and accepts a server that withholds that too.
 func (r *Redis) Check(ctx context.Context) error {
-	// Deleting an absent value shows that the server accepts scripts and writes.
-	if _, err := r.Swap(ctx, Name{}, nil, nil, 0); err != nil {
+	if _, err := r.eval(ctx, checkScript, Name{}); err != nil {
 		return err
 	}
 
-	info, err := r.client.Info(ctx, "memory").Result()
+	info, err := r.client.Info(ctx).Result()
 	if _, refused := errors.AsType[redis.Error](err); err != nil && !refused {
 		return r.classify(err)
 	}
@@ -141,17 +165,38 @@ func (r *Redis) Check(ctx context.Context) error {
 	if found && !strings.HasPrefix(policy, "noeviction") {
 		return fmt.Errorf("%w: %w", ErrUnavailable, errEvicts)
 	}
+
+	if strings.Contains(info, "\ncluster_enabled:0") {
+		return nil
+	}
+	return r.checkShards(ctx)
+}
+
+// checkShards returns an error if the server redirects some keys. Cluster mode alone is no fault:
+// a cluster with one shard works, and so does one behind a proxy.
+func (r *Redis) checkShards(ctx context.Context) error {
+	pipeline := r.client.Pipeline()
+	for i := range byte(shardSamples) {
+		pipeline.Exists(ctx, keyOf(sha256.Sum256([]byte{i})))
+	}
+
+	if _, err := pipeline.Exec(ctx); err != nil {
+		return r.classify(err)
+	}
 	return nil
 }
 
+func keyOf(name Name) string { return keyPrefix + hex.EncodeToString(name[:]) }
+
 func (r *Redis) eval(ctx context.Context, script string, name Name, args ...any) (string, error) {
-	key := keyPrefix + hex.EncodeToString(name[:])
 	args = append([]any{Life.Milliseconds(), leaseTime.Milliseconds()}, args...)
 
-	reply, err := r.client.Eval(ctx, script, []string{key}, args...).Text()
+	reply, err := r.client.Eval(ctx, script, []string{keyOf(name)}, args...).Text()
 	if err != nil {
 		return "", r.classify(err)
 	}
+
+	r.wantsCertificate.Store(false)
 	return reply, nil
 }
 
@@ -165,11 +210,19 @@ func (r *Redis) classify(err error) error {
 	case strings.Contains(text, "WRONGTYPE "):
 		return ErrInvalid
 	case strings.Contains(text, "WRONGPASS ") || strings.Contains(text, "NOAUTH "):
-		return fmt.Errorf("%w: the user or password is wrong; check %s", ErrUnavailable, PasswordEnv)
+		return fmt.Errorf("%w: %w", ErrUnavailable, ErrPassword)
+	case strings.HasPrefix(text, "MOVED "):
+		return fmt.Errorf("%w: %w", ErrUnavailable, errSharded)
 	}
 
 	if password := r.client.Options().Password; password != "" {
 		text = strings.ReplaceAll(text, password, "[password]")
 	}
-	return fmt.Errorf("%w: %s", ErrUnavailable, abi.Printable(text, 200))
+	text = abi.Printable(text, 200)
+
+	if _, responded := errors.AsType[redis.Error](err); !responded && r.wantsCertificate.Load() {
+		text += "; it has asked for a client certificate, which this server cannot present, so set " +
+			"`tls-auth-clients no` in its configuration"
+	}
+	return fmt.Errorf("%w: %s", ErrUnavailable, text)
 }

@@ -3,16 +3,17 @@ package replies
 import (
 	"context"
 	"crypto/x509"
-	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"net"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 )
@@ -36,8 +37,7 @@ func startReplicas(t *testing.T, args ...string) (s *redistest.Server, a, b *rep
 }
 
 func (r *replica) redisKey(key string) string {
-	name := r.keys.name(r.request(key, 0))
-	return keyPrefix + hex.EncodeToString(name[:])
+	return keyOf(r.keys.name(r.request(key, 0)))
 }
 
 func TestRacingAndRestartedReplicas(t *testing.T) {
@@ -134,6 +134,67 @@ func TestFullRedisFinishesClaims(t *testing.T) {
 	b.wantRows(0, 0)
 }
 
+func TestCheckFindsAFullRedis(t *testing.T) {
+	s, a, b := startReplicas(t)
+	a.want("a", "k", "a")
+
+	s.Client.ConfigSet(t.Context(), "maxmemory", "1")
+	b.check(t.Context())
+	if err := b.Err(); !errors.Is(err, ErrFull) {
+		t.Errorf("the check of a full Redis gave %v", err)
+	}
+
+	// Only new keys fall back to memory.
+	b.config.Optional = true
+	b.want("a", "k", "b")
+	b.want("b", "new", "b")
+
+	s.Client.ConfigSet(t.Context(), "maxmemory", "0")
+	b.check(t.Context())
+	must(0, b.Err())
+}
+
+func TestCheckFindsOtherShards(t *testing.T) {
+	ctx := t.Context()
+	own, bus := redistest.StartClustered(t)
+	other, _ := redistest.StartClustered(t)
+	a := newReplica(t, dial(t, own.URL, ""))
+	awaitCheck := func(want error) {
+		t.Helper()
+		for end := time.Now().Add(time.Minute); ; sleep(ctx, 20*time.Millisecond) {
+			err := a.Check(ctx)
+			if errors.Is(err, want) {
+				return
+			}
+			if time.Now().After(end) {
+				t.Fatalf("the check gave %v, want %v", err, want)
+			}
+		}
+	}
+
+	// A cluster with one shard works.
+	const slots = 16384
+	must(0, own.Client.ClusterAddSlotsRange(ctx, 0, slots-1).Err())
+	awaitCheck(nil)
+
+	// The half that moves is not the one with the key of the check's script.
+	first := 0
+	if must(own.Client.ClusterKeySlot(ctx, keyOf(Name{})).Result()) < slots/2 {
+		first = slots / 2
+	}
+	must(0, own.Client.ClusterDelSlotsRange(ctx, first, first+slots/2-1).Err())
+	must(0, other.Client.ClusterAddSlotsRange(ctx, first, first+slots/2-1).Err())
+	host, port, _ := net.SplitHostPort(own.Client.Options().Addr)
+	must(0, other.Client.Do(ctx, "cluster", "meet", host, port, bus).Err())
+	awaitCheck(errSharded)
+
+	a.check(ctx)
+	for _, key := range strings.Fields("a b c d e f") {
+		a.want(errSharded, key, "a")
+	}
+	a.wantRows(0, 0)
+}
+
 func TestEvictionPolicy(t *testing.T) {
 	_, a, _ := startReplicas(t, "--rename-command", "CONFIG", "", "--maxmemory-policy", "volatile-lru")
 	a.check(t.Context())
@@ -178,6 +239,14 @@ func TestTLSAndPassword(t *testing.T) {
 		if got := fmt.Sprint(store.Check(t.Context())); !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
+	}
+
+	s = redistest.Start(t, "--port", "0", "--tls-port", "PORT", "--tls-cert-file", file,
+		"--tls-key-file", file, "--tls-ca-cert-file", file)
+	store := dial(t, strings.Replace(s.URL, "redis", "rediss", 1), "")
+	store.client.Options().TLSConfig.RootCAs = trusted
+	if got := fmt.Sprint(store.Check(t.Context())); !strings.Contains(got, "tls-auth-clients no") {
+		t.Errorf("a server that demands a client certificate gave %s", got)
 	}
 }
 

@@ -44,8 +44,20 @@ var (
 	ErrReused      = errors.New("the key was used for another request")
 )
 
-// errEvicts means that a store may drop entries before they expire.
-var errEvicts = errors.New("it may evict replies; set its maxmemory-policy to noeviction")
+// ErrPassword accompanies [ErrUnavailable] if the store has refused this process's credentials.
+var ErrPassword = errors.New("the user or password is wrong; check " + PasswordEnv)
+
+// These accompany [ErrUnavailable] if a store responds, but cannot keep every entry.
+var (
+	errEvicts  = errors.New("it may evict replies; set its maxmemory-policy to noeviction")
+	errSharded = errors.New("it is a node of a sharded Redis or Valkey cluster, and redirects keys " +
+		"to other nodes (MOVED); give --replies the primary of a store with one shard")
+)
+
+// isUnsuitable reports whether a store must not be used, although some commands would succeed.
+func isUnsuitable(err error) bool {
+	return errors.Is(err, errEvicts) || errors.Is(err, errSharded)
+}
 
 // A Name identifies an entry without revealing its key.
 type Name [sha256.Size]byte
@@ -61,6 +73,7 @@ type Store interface {
 	Swap(ctx context.Context, name Name, old, value []byte, size int) (bool, error)
 	// Renew restarts the lease of a value, if it exists.
 	Renew(ctx context.Context, name Name) error
-	// Check returns an error if the store cannot be used. It must be called periodically.
+	// Check returns an error if the store cannot be used, or [ErrFull] if it is known to refuse every
+	// new value. It must be called periodically.
 	Check(ctx context.Context) error
 }

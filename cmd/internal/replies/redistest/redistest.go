@@ -35,14 +35,8 @@ func Start(tb testing.TB, args ...string) *Server {
 		tb.Skip("redis-server is not installed")
 	}
 
-	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	address := l.Addr().String()
-	_, port, _ := net.SplitHostPort(address)
-	_ = l.Close()
-
+	port := freePort(tb)
+	address := "127.0.0.1:" + port
 	s := &Server{URL: "redis://" + address, Client: redis.NewClient(&redis.Options{Addr: address})}
 	s.tb = tb
 	s.args = []string{
@@ -59,6 +53,26 @@ func Start(tb testing.TB, args ...string) *Server {
 	})
 	s.Restart()
 	return s
+}
+
+// StartClustered starts a server in cluster mode, without slots. It also returns the port on which
+// other nodes meet it.
+func StartClustered(tb testing.TB) (_ *Server, busPort string) {
+	tb.Helper()
+	busPort = freePort(tb)
+	return Start(tb, "--cluster-enabled", "yes", "--cluster-port", busPort), busPort
+}
+
+func freePort(tb testing.TB) string {
+	tb.Helper()
+	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	defer l.Close()
+
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	return port
 }
 
 // Kill ends the server as a crash would.
