@@ -65,6 +65,25 @@ expect 'slots=4 .*GOMAXPROCS value: "8".*averageValue: "4"' sized workers.miner.
 expect 'slots=3 .*averageValue: "5"' sized workers.miner.slots=3,workers.miner.autoscaling.workPerPod=5
 ok "a worker's threads, slots and share of the work follow its CPU request"
 
+# Only a values file makes Helm read numbers as floats.
+rendered() {
+  helm template numbers $chart --values - --set "image.repository=c,tokenSecret=t,admins={$admin}" \
+    --set-string "image.tag=$version" <<<"$1" | tr -s ' \n' ' '
+}
+expect ' --credit=2000000 ' rendered 'seals: {credit: 2000000}'
+expect ' --credit=0 ' rendered 'seals: {credit: 0}'
+expect 'Seconds: 1000000 .*storage: 50000000000 ' rendered \
+  '{terminationGracePeriodSeconds: 1000000, persistence: {size: 50000000000}}'
+expect 'maxReplicas: 1000000 .*averageValue: "2000000"' rendered 'workers: {poolSecret: p, miner:
+  {enabled: true, autoscaling: {enabled: true, maxReplicas: 1000000, workPerPod: 2000000}}}'
+ok "the chart renders whole numbers, and keeps a credit of 0"
+
+for prefix in external-dns external-dns.alpha; do
+  expect " $prefix.kubernetes.io/hostname: numbers-cerberus-0.example.com " rendered \
+    'external: {domain: example.com}'
+done
+ok "a Service has the annotations of old and new releases of ExternalDNS"
+
 pod_template() { kubectl get statefulset cerberus --output 'jsonpath={.spec.template}'; }
 template=$(pod_template)
 helm upgrade cerberus $chart --reuse-values --set founding=false,replicas=4,updateStrategy=OnDelete >/dev/null

@@ -39,3 +39,8 @@ app.kubernetes.io/component: {{ .role }}
 {{- $cpu := coalesce (.requests).cpu (.limits).cpu 2 | toString -}}
 {{- divf (trimSuffix "m" $cpu) (hasSuffix "m" $cpu | ternary 1000 1) | ceil | int | max 1 -}}
 {{- end }}
+
+{{/* A number or a string. A values file yields floats, which would print as 2e+06. */}}
+{{- define "cerberus.number" -}}
+{{- if kindIs "float64" . }}{{ toJson . }}{{ else if not (kindIs "invalid" .) }}{{ . }}{{ end -}}
+{{- end }}

@@ -2,7 +2,9 @@
 {{- if $external.domain }}
 {{- range $i := until (int .Values.replicas) }}
 {{- $pod := printf "%s-%d" (include "cerberus.name" $) $i }}
-{{- $dns := dict "external-dns.alpha.kubernetes.io/hostname" (print $pod "." $external.domain) }}
+{{- $host := print $pod "." $external.domain }}
+{{- /* Each release of ExternalDNS reads only one of these by default. */}}
+{{- $dns := dict "external-dns.kubernetes.io/hostname" $host "external-dns.alpha.kubernetes.io/hostname" $host }}
 ---
 # A client chooses the member of each call, so each node has a Service of its own.
 apiVersion: v1

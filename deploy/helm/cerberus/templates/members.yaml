@@ -7,4 +7,4 @@ metadata:
     {{- include "cerberus.labels" . | nindent 4 }}
 data:
   CERBERUS_JOIN: {{ include "cerberus.nodes" . | quote }}
-  CERBERUS_EXPECT: {{ .Values.founding | ternary .Values.replicas 0 | quote }}
+  CERBERUS_EXPECT: {{ .Values.founding | ternary (int .Values.replicas) 0 | quote }}

@@ -10,7 +10,7 @@ metadata:
     {{- include "cerberus.labels" . | nindent 4 }}
 spec:
   serviceName: {{ include "cerberus.name" . }}
-  replicas: {{ .Values.replicas }}
+  replicas: {{ int .Values.replicas }}
   # No node is ready without a majority, so they must start together.
   podManagementPolicy: Parallel
   updateStrategy:
@@ -31,7 +31,7 @@ spec:
       automountServiceAccountToken: false
       # Their variables would begin with CERBERUS_, like the node's settings.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ include "cerberus.number" .Values.terminationGracePeriodSeconds }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -82,7 +82,8 @@ spec:
             {{- with .sealMemoryBytes }}
             - --seal-memory-bytes={{ . }}
             {{- end }}
-            {{- with .credit }}
+            {{- /* As text, a credit of 0 is not empty. */}}
+            {{- with include "cerberus.number" .credit }}
             - --credit={{ . }}
             {{- end }}
             {{- end }}
@@ -187,4 +188,4 @@ spec:
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.persistence.size }}
+            storage: {{ include "cerberus.number" .Values.persistence.size }}

@@ -9,7 +9,7 @@
 {{- $labels := merge (fromYaml $selector) (include "cerberus.labels" $ | fromYaml) }}
 {{- $nodes := print "https://" (include "cerberus.nodes" $ | replace "," ",https://") }}
 {{- $cpus := include "cerberus.cpus" ($own.resources | default dict) | int }}
-{{- $slots := $own.slots | default (div $cpus 2 | max 1 | min 256) }}
+{{- $slots := $own.slots | default (div $cpus 2 | max 1 | min 256) | int }}
 {{- /* Go would size itself by the host, unless the pod has a CPU limit. */}}
 {{- $env := list (dict "name" "GOMAXPROCS" "value" (toString $cpus)) }}
 {{- range $workers.extraEnv }}
@@ -25,7 +25,7 @@ metadata:
     {{- toYaml $labels | nindent 4 }}
 spec:
   {{- if not $own.autoscaling.enabled }}
-  replicas: {{ $own.replicas }}
+  replicas: {{ include "cerberus.number" $own.replicas }}
   {{- end }}
   # A worker has no port to probe. This stops an update whose pods exit at once.
   minReadySeconds: 10
@@ -108,8 +108,8 @@ metadata:
     {{- toYaml $labels | nindent 4 }}
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: {{ $name }} }
-  minReplicas: {{ $own.autoscaling.minReplicas }}
-  maxReplicas: {{ $own.autoscaling.maxReplicas }}
+  minReplicas: {{ include "cerberus.number" $own.autoscaling.minReplicas }}
+  maxReplicas: {{ include "cerberus.number" $own.autoscaling.maxReplicas }}
   metrics:
     # The autoscaler adds up all matching series, so the adapter must return the nodes' maximum.
     - type: External
@@ -119,7 +119,7 @@ spec:
           selector:
             matchLabels:
               {{- merge (dict "role" $role) ($workers.metricLabels | default dict) | toYaml | nindent 14 }}
-        target: { type: AverageValue, averageValue: {{ $own.autoscaling.workPerPod | default $slots | quote }} }
+        target: { type: AverageValue, averageValue: {{ $own.autoscaling.workPerPod | default $slots | int | quote }} }
 {{- end }}
 {{- end }}
 {{- end }}
