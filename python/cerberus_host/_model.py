@@ -163,6 +163,7 @@ class Model:
 
         cache is a directory that all workers mount at the same path. It keeps the scores of each
         batch, encrypted to the client's identity, so that a batch that is scored again is free.
+        Its columns must keep their types: 22 and 22.0 make different batches.
         """
         limit = None if budget is None else amount("budget", budget)
         model = self

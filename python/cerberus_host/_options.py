@@ -1,5 +1,6 @@
 """Check the types of options, so that a wrong one raises UsageError."""
 
+import logging
 import os
 import re
 from contextlib import suppress
@@ -68,5 +69,10 @@ def shared_directory(name: str, value: object) -> Path:
     directory = path(name, value)
     # Only the workers need the directory, and they report it if it is missing.
     with suppress(OSError):
-        directory.mkdir(parents=True, exist_ok=True)
+        directory.mkdir(parents=True)
+        logging.getLogger("cerberus_host").warning(
+            "created the empty %s %s; if it should already exist, check that its volume is mounted",
+            name,
+            directory,
+        )
     return directory

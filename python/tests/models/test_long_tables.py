@@ -46,13 +46,16 @@ class ScorerTest(Case):
         """Equal batches are paid for once, and a damaged entry raises an error."""
         rows, model = applicants(40, 3), sell_linear().model("risk")
         cache = self.directory / "cache"
-        scorer = model.scorer(keep="id", budget="0.04", cache=cache)
+        with self.assertLogs("cerberus_host", "WARNING") as logs:
+            scorer = model.scorer(keep="id", budget="0.04", cache=cache)
+        self.assertIn("mounted", logs.output[0])
         renumbered = rows.assign(id=rows["id"] + 100)
         first, second = scorer.batches([rows, renumbered])
         check_scores(first, rows)
         check_scores(second, renumbered)
 
-        penniless = model.scorer(keep="id", budget=0, cache=cache)
+        with self.assertNoLogs("cerberus_host"):
+            penniless = model.scorer(keep="id", budget=0, cache=cache)
         pd.testing.assert_frame_equal(penniless(rows), first)
         self.raises(cerberus.BudgetError, "budget", penniless, rows.assign(debt=1.0))
 
@@ -62,6 +65,18 @@ class ScorerTest(Case):
         self.assertIn(str(entry), str(error))
         for invalid in ("s3://bucket/cache", "dbfs:/cache", "", 1):
             self.assertRaises(cerberus.UsageError, model.scorer, cache=invalid)
+
+    def test_cache_depends_on_types(self):
+        """Integers and equal floats make different batches, until the column is cast back."""
+        rows, model = applicants(3, 4).assign(years=2), sell_linear().model("risk")
+        cache = self.directory / "typed"
+        cache.mkdir()
+        first = model.scorer(budget="0.003", cache=cache)(rows)
+
+        penniless = model.scorer(budget=0, cache=cache)
+        floats = rows.astype({"years": "float64"})
+        self.raises(cerberus.BudgetError, "budget", penniless, floats)
+        pd.testing.assert_frame_equal(penniless(floats.astype({"years": "Int64"})), first)
 
     def test_source_fails(self):
         """The batches before an error of their source are yielded."""
