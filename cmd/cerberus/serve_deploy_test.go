@@ -27,7 +27,7 @@ type probedContainer struct {
 // The manifests have valid flags, and no probe of a working pod depends on the vendor or on Redis.
 func TestServeManifests(t *testing.T) {
 	for file, paths := range map[string][3]string{
-		"serve.yaml":   {"", "/livez", "/readyz?once"},
+		"serve.yaml":   {"", "/livez", "/readyz?replica"},
 		"sidecar.yaml": {"/livez", "/livez", ""},
 	} {
 		c := firstContainer(t, file)
@@ -40,6 +40,9 @@ func TestServeManifests(t *testing.T) {
 		}
 		if !serve.Flags().Changed("keep-trying") {
 			t.Errorf("%s: the server would exit while the vendor is away", file)
+		}
+		if !serve.Flags().Changed("queue-timeout") {
+			t.Errorf("%s: calls would pile up under overload", file)
 		}
 
 		monitor := serve.Flag("metrics-listen").Value.String()

@@ -45,6 +45,7 @@ spec:
             - --budget=1000
             - --budget-period=24h
             - --keep-trying
+            - --queue-timeout=5s
             # If applicants see their scores, add --garbled=always.
             - --replies=redis://redis:6379
             - --listen=:7490
@@ -70,9 +71,9 @@ spec:
             httpGet: { path: /livez, port: 7491 }
             timeoutSeconds: 5
             failureThreshold: 6
-          # Without "once", an outage of the vendor or of Redis would empty the Service.
+          # Without "replica", an outage of the vendor or of Redis would empty the Service.
           readinessProbe:
-            httpGet: { path: "/readyz?once", port: 7491 }
+            httpGet: { path: "/readyz?replica", port: 7491 }
             periodSeconds: 2
             timeoutSeconds: 2
           lifecycle:

@@ -38,6 +38,7 @@ spec:
             - --budget=1000
             - --budget-period=24h
             - --keep-trying
+            - --queue-timeout=5s
             # If applicants see their scores, add --garbled=always.
             - --metrics-listen=:7491
             - --json

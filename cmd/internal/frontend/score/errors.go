@@ -19,6 +19,12 @@ import (
 // codeHeader names the response header with the stable code of an error.
 const codeHeader = "Cerberus-Error"
 
+// These are parts of errors whose remedy does not follow from their codes.
+var (
+	errNotStarted = errors.New("the server has not started yet")
+	errMoved      = errors.New("no longer offers this version")
+)
+
 func errorf(code connect.Code, format string, args ...any) *connect.Error {
 	return connect.NewError(code, fmt.Errorf(format, args...))
 }

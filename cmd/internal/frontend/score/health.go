@@ -23,6 +23,7 @@ const (
 	reasonStopping    = "stopping"
 	reasonUnreachable = "unreachable"
 	reasonReplies     = "replies_unavailable"
+	reasonRepliesFull = "replies_full"
 	reasonWithdrawn   = "withdrawn"
 	reasonOther       = "failure"
 )
@@ -35,6 +36,11 @@ type reason struct {
 	aliases []string
 	// reopens reports that each check with this result opens the model again.
 	reopens bool
+	// remedy is that of a call that fails for this reason.
+	remedy remedy
+	// shared reports that the cause lies in what all replicas use: the vendor's nodes, the store, the
+	// quota or the account. Other causes follow from one process's flags, version, clock or spending.
+	shared bool
 }
 
 // reasonOf classifies the error of an unready server.
@@ -46,34 +52,61 @@ func reasonOf(err error) reason {
 		code = reasonWithdrawn
 	}
 
-	for _, r := range []reason{
-		{code: reasonStarting, text: "the models are not open yet"},
-		{code: reasonStopping, text: "the server is shutting down"},
-		{code: reasonUnreachable, text: "too few nodes respond", aliases: []string{"member_absent"}},
-		{code: reasonReplies, text: "the store of --replies is unavailable"},
-		{code: "permission_denied", text: "the identity is wrong, or its role was revoked"},
-		{code: "signature_expired", text: "the clock differs from the cluster's"},
-		{code: quotaUsedUp, text: "the identity has no quota left"},
-		{code: gateway.CodeBudget, text: "the server's budget is spent"},
-		{code: "too_few_units", text: "the account has too few units"},
-		{code: "budget_spent", text: "the account's monthly work budget is spent"},
-		{code: gateway.CodeAllowance, text: "the allowance is spent or has ended"},
-		{code: client.ProblemPrice, text: "the price exceeds the limit"},
-		{code: "loss_limit", text: "too many payments have bought no answer"},
-		{code: "seal_expired", text: "the model's seal has expired", reopens: true},
-		{
-			code: reasonWithdrawn, text: "the model or its version is not offered", reopens: true,
-			aliases: []string{
-				"unknown_seal", "seal_replaced", "unknown_module", "module_not_active",
-				gateway.CodeUnknownBrain, gateway.CodeModule, client.ProblemBrainChanged,
-			},
-		},
-	} {
+	return reasonWithCode(code)
+}
+
+func reasonWithCode(code string) reason {
+	for _, r := range reasons() {
 		if r.code == code || slices.Contains(r.aliases, code) {
 			return r
 		}
 	}
 	return reason{code: reasonOther, text: "the server's log has the cause"}
+}
+
+func reasons() []reason {
+	own := func(code, text string) reason {
+		return reason{code: code, text: text, remedy: tryElsewhere}
+	}
+	outage := func(code, text string, aliases ...string) reason {
+		return reason{code: code, text: text, aliases: aliases, remedy: awaitRecovery, shared: true}
+	}
+	spent := func(code, text string, aliases ...string) reason {
+		return reason{code: code, text: text, aliases: aliases, remedy: giveUp, shared: true}
+	}
+
+	return []reason{
+		{code: reasonStarting, text: "the models are not open yet", remedy: awaitStart},
+		own(reasonStopping, "the server is shutting down"),
+		own("permission_denied", "the identity is wrong, or its role was revoked"),
+		own("signature_expired", "the clock differs from the cluster's"),
+		own(gateway.CodeBudget, "the server's budget is spent"),
+		own(client.ProblemPrice, "the price exceeds the limit"),
+		own("loss_limit", "too many payments have bought no answer"),
+		{code: "seal_expired", text: "the model's seal has expired", reopens: true, remedy: tryElsewhere},
+		{
+			code: reasonWithdrawn, text: "the model or its version is not offered", reopens: true,
+			remedy: tryElsewhere,
+			aliases: []string{
+				"unknown_seal", "seal_replaced", "unknown_module", "module_not_active",
+				gateway.CodeUnknownBrain, gateway.CodeModule, client.ProblemBrainChanged,
+			},
+		},
+
+		outage(reasonUnreachable, "too few nodes respond", "member_absent"),
+		outage(reasonReplies, "the store of --replies is unavailable"),
+		outage(reasonRepliesFull, "the store of --replies is full"),
+
+		spent(quotaUsedUp, "the identity has no quota left"),
+		spent("too_few_units", "the account has too few units"),
+		spent("budget_spent", "the account's monthly work budget is spent"),
+		spent(gateway.CodeAllowance, "the allowance is spent or has ended", "allowance_spent"),
+	}
+}
+
+// isShared reports whether an error would equally stop every other replica with this identity.
+func isShared(err error) bool {
+	return !isOwnDespiteCode(err) && (reasonOf(err).shared || isVendorBusy(err))
 }
 
 // codeOf returns the stable code of an error, which may be empty.
@@ -91,42 +124,49 @@ func (s *Server) checkRunning() error {
 	return s.startup.err()
 }
 
-// checkModel returns the error that one row for m would get, by the latest checks.
-func (s *Server) checkModel(m *model) error {
-	if err := m.lastCondition().err(s.config.Now()); err != nil {
-		return err
-	}
+// modelFaults returns the results of the latest checks of m, each nil or the error that one row
+// would get. The most fundamental one is first.
+func (s *Server) modelFaults(m *model) []error {
+	faults := m.lastCondition().faults(s.config.Now())
 
 	price, quota := m.terms()
 	if quota != nil && *quota == 0 {
-		return m.quotaError(0, 1)
+		faults = append(faults, m.quotaError(0, 1))
 	}
-	return s.config.Gateway.CheckBudget(price, m.brain.QuestionsMin())
+	return append(faults, s.config.Gateway.CheckBudget(price, m.brain.QuestionsMin()))
 }
 
-// checkModels is checkModel for the model with a name, or for all if it is empty.
-func (s *Server) checkModels(name string) error {
+// faults is modelFaults for the server, and for the model with a name or for all if it is empty.
+// Like all probes, it uses no network.
+func (s *Server) faults(name string) []error {
 	if err := s.checkRunning(); err != nil {
-		return err
+		return []error{err}
 	}
+
+	var faults []error
 	for _, m := range s.models {
-		if name != "" && name != m.Name {
-			continue
+		if name == "" || name == m.Name {
+			faults = append(faults, s.modelFaults(m)...)
 		}
-		if err := s.checkModel(m); err != nil {
+	}
+	return append(faults, s.checkReplies())
+}
+
+// checkReady returns nil if a call could succeed.
+func (s *Server) checkReady(name string) error { return cmp.Or(s.faults(name)...) }
+
+// checkReplica returns an error if another replica could do better than this one. It looks past
+// shared faults, which could otherwise hide one of its own.
+func (s *Server) checkReplica(name string) error {
+	// Until a call could have succeeded, a wrong address or payer looks like a shared fault.
+	if s.checkReadyOnce() != nil {
+		return s.checkReady(name)
+	}
+
+	for _, err := range s.faults(name) {
+		if err != nil && !isShared(err) {
 			return err
 		}
-	}
-	return nil
-}
-
-// checkReady returns nil if a call could succeed. Like all probes, it uses no network.
-func (s *Server) checkReady(name string) error {
-	if err := s.checkModels(name); err != nil {
-		return err
-	}
-	if err := s.checkReplies(); err != nil {
-		return unavailablef(reasonReplies, "%s", statusOf(err).Message())
 	}
 	return nil
 }
@@ -152,7 +192,7 @@ func (s *Server) noteReadiness() {
 	_ = s.checkReadyOnce() // A success counts even if no probe sees it.
 
 	for _, m := range s.models {
-		err := s.checkModel(m)
+		err := cmp.Or(s.modelFaults(m)...)
 		if err == nil {
 			if m.loggedUnready.Swap(false) {
 				s.config.Log.Info("a model is ready again", "model", m.Name)
@@ -192,6 +232,8 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 	case r.URL.Query().Has("once"):
 		s.writeProbe(w, r, s.checkReadyOnce())
+	case r.URL.Query().Has("replica"):
+		s.writeProbe(w, r, s.checkReplica(name))
 	default:
 		s.writeProbe(w, r, s.checkReady(name))
 	}
@@ -231,6 +273,8 @@ func (h grpcHealth) Check(
 		serving = h.server.checkReady("") == nil
 	case "readyz-once":
 		serving = h.server.checkReadyOnce() == nil
+	case "readyz-replica":
+		serving = h.server.checkReplica("") == nil
 	default:
 		return nil, errorf(connect.CodeNotFound, "unknown service %.80q", req.Service)
 	}

@@ -1,16 +1,19 @@
 package score
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -41,12 +44,21 @@ func (r *rig) wantProbe(path, code string) {
 	}
 }
 
-// wantReadiness checks /readyz of a server that has been ready, and that the other probes succeed.
+// wantReadiness checks /readyz of a server that has been ready, that /readyz?replica agrees unless
+// the cause is shared, and that the other probes succeed.
 func (r *rig) wantReadiness(code string) {
 	r.t.Helper()
 	r.refresh(r.t.Context(), r.models[0], 0)
 	r.checkPayment(r.t.Context(), r.models[0])
 	r.wantProbe("/readyz", code)
+
+	shared := []string{"ok", "too_few_units", quotaUsedUp, reasonReplies, reasonRepliesFull}
+	own, status := code, "NOT_SERVING"
+	if slices.Contains(shared, code) {
+		own, status = "ok", "STATUS_SERVING"
+	}
+	r.wantProbe("/readyz?replica", own)
+	r.want(200, status, grpcHealthPath, `{"service":"readyz-replica"}`)
 
 	for _, path := range []string{"/ping", "/livez", "/readyz?once"} {
 		r.want(200, "", path, "", "Authorization", "")
@@ -76,9 +88,10 @@ func TestStartWithFrozenVendor(t *testing.T) {
 	r.wantProbe("/livez", "ok")
 	r.want(503, "check --node", scorePath, oneRow)
 	r.want(503, "TEMPORARILY_UNAVAILABLE", "/invocations", `{"inputs":{"x":1}}`)
+	r.wantRemedy("elsewhere 5", 1)
 	r.want(200, "NOT_SERVING", grpcHealthPath, "{}")
 	r.want(200, `cerberus_serve_ready{model="risk"} 0`, "/metrics", "")
-	for _, path := range []string{"/ping", "/readyz", "/readyz?once"} {
+	for _, path := range []string{"/ping", "/readyz", "/readyz?once", "/readyz?replica"} {
 		r.wantProbe(path, reasonUnreachable)
 	}
 
@@ -136,7 +149,7 @@ func TestOutageGrace(t *testing.T) {
 	} {
 		now := start.Add(time.Duration(step.second) * time.Second)
 		c.setNodes(now, step.found)
-		if got := c.err(now); !errors.Is(got, step.want) {
+		if got := cmp.Or(c.faults(now)...); !errors.Is(got, step.want) {
 			t.Errorf("second %d: got %v, want %v", step.second, got, step.want)
 		}
 	}
@@ -153,6 +166,7 @@ func TestReadiness(t *testing.T) {
 	r.serve(withPriceLimit(gateway.Unlimited, "100"))
 	r.want(200, "", "/ping", "")
 	r.wantProbe("/readyz?once", quotaUsedUp)
+	r.wantProbe("/readyz?replica", quotaUsedUp)
 	r.allow(20)
 	r.wantReadiness("ok")
 
@@ -178,10 +192,41 @@ func TestReadiness(t *testing.T) {
 	r.skipped.Add(int64(outageGrace))
 	r.wantProbe("/readyz", reasonUnreachable)
 	r.wantProbe("/readyz?once", "ok")
+	r.wantProbe("/readyz?replica", "ok")
 	r.frozen.Store(false)
 	r.wantReadiness("ok")
 
 	must(r.author.RemoveSeal(t.Context(), "risk"))
 	r.wantReadiness(reasonWithdrawn)
 	r.wantPaid(0)
+}
+
+func TestSharedFaultHidesNoOwnFault(t *testing.T) {
+	t.Parallel()
+	r := newVendor(t)
+	r.allow(1)
+	r.serve(withPriceLimit("1", "1"))
+	<-r.started
+
+	r.want(200, "yes", scorePath, oneRow)
+	r.wantProbe("/readyz", quotaUsedUp)
+	r.wantProbe("/readyz?replica", gateway.CodeBudget)
+	r.want(503, gateway.CodeBudget, "/models/risk/readyz?replica", "")
+}
+
+func TestFullRedisIsNotReady(t *testing.T) {
+	t.Parallel()
+	redis := redistest.Start(t)
+	r := newVendor(t).replica(redis)
+	r.wantProbe("/readyz?once", "ok")
+
+	redis.Client.ConfigSet(t.Context(), "maxmemory", "1")
+	r.wantReadiness(reasonRepliesFull)
+	r.wantMetrics("replies_up 0", `ready{model="risk"} 0`)
+	r.wantRemedy("here 5", 1, keyHeader, "k")
+
+	// This replica's password is now wrong, which is no outage.
+	redis.Client.ConfigSet(t.Context(), "requirepass", "sesame")
+	redis.Client.ClientKillByFilter(t.Context(), "type", "normal")
+	r.wantProbe("/readyz?replica", reasonReplies)
 }

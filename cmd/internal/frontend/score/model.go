@@ -146,9 +146,9 @@ func (m *model) take(rows int64) error {
 // cannot tell a spent quota there from one that it never had.
 func (m *model) quotaError(quota, rows int64) error {
 	if other := m.offeredAs.Load(); other != nil {
-		return exhaustedf(quotaUsedUp, "%s no longer offers this version, and the quota for it under "+
+		return exhaustedf(quotaUsedUp, "%s %w, and the quota for it under "+
 			"the name %s covers %d of the call's %d rows; ask its author to restore it, or for more "+
-			"(`cerberus seal sell`)", m.Name, *other, quota, rows)
+			"(`cerberus seal sell`)", m.Name, errMoved, *other, quota, rows)
 	}
 	return exhaustedf(quotaUsedUp, "the quota for %s covers %d of the call's %d rows; ask its author "+
 		"for more (`cerberus seal sell`)", m.Name, quota, rows)

@@ -60,12 +60,17 @@ func (s *Server) finishWork(ctx context.Context) {
 	s.replies.Close(ctx)
 }
 
-// checkReplies returns an error while a required store is away. It does not block.
+// checkReplies returns an error while a required store is away or full. It does not block.
 func (s *Server) checkReplies() error {
-	if s.config.Replies.Optional {
+	err := s.replies.Err()
+	switch {
+	case err == nil || s.config.Replies.Optional:
 		return nil
+	case errors.Is(err, replies.ErrFull):
+		return unavailablef(reasonRepliesFull, "%w", err)
+	default:
+		return unavailablef(reasonReplies, "%w", err)
 	}
-	return s.replies.Err()
 }
 
 func (m *metrics) addReplies(cache *replies.Cache) {
@@ -161,7 +166,7 @@ func (s *Server) repliesError(m *model, err error) error {
 		return invalidf("%w, which takes %d MiB for a call; send fewer rows", err,
 			replies.EntryBytesMax>>20)
 	case errors.Is(err, replies.ErrFull):
-		err = exhaustedf("replies_full", "%w, or retry later or without a key", err)
+		err = exhaustedf(reasonRepliesFull, "%w, or retry later or without a key", err)
 	case errors.Is(err, replies.ErrBusy):
 		err = exhaustedf("busy", "%w; retry later", err)
 	case errors.Is(err, replies.ErrInvalid):

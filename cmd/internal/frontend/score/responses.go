@@ -53,7 +53,8 @@ func (s *Server) countResponses(next http.Handler) http.Handler {
 		}
 
 		response := &recorder{ResponseWriter: w}
-		next.ServeHTTP(response, r.WithContext(context.WithValue(r.Context(), recorderKey{}, response)))
+		r = r.WithContext(context.WithValue(r.Context(), recorderKey{}, response))
+		next.ServeHTTP(&remedyWriter{recorder: response, done: route == routeHealth}, r)
 
 		code, detail := response.outcome()
 		s.metrics.responses.WithLabelValues(route, code).Inc()

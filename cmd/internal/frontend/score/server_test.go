@@ -333,7 +333,7 @@ func TestDrainFinishesCalls(t *testing.T) {
 			}
 		}
 		r.wantProbe("/livez", "ok")
-		for _, path := range []string{"/ping", "/readyz", "/readyz?once"} {
+		for _, path := range []string{"/ping", "/readyz", "/readyz?once", "/readyz?replica"} {
 			r.wantProbe(path, reasonStopping)
 		}
 	}))

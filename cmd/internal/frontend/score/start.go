@@ -47,7 +47,7 @@ func (u *startup) err() error {
 	}
 
 	if e := u.obstacle.Load(); e != nil {
-		return unavailablef(codeOf(e), "the server has not started yet: %s", e.Message())
+		return unavailablef(codeOf(e), "%w: %s", errNotStarted, e.Message())
 	}
 	return unavailablef(reasonStarting, "the server is opening its models; retry later")
 }

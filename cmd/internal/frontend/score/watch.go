@@ -49,12 +49,12 @@ func (c *condition) setNodes(began time.Time, err error) {
 	c.checked = began
 }
 
-// err returns the error that makes the model unready.
-func (c condition) err(now time.Time) error {
+// faults returns the results that count at a time. Any that is not nil makes the model unready.
+func (c condition) faults(now time.Time) []error {
 	if now.Before(c.graceEnd) {
-		return c.payment
+		return []error{c.payment}
 	}
-	return cmp.Or(c.nodes, c.payment)
+	return []error{c.nodes, c.payment}
 }
 
 func isOutage(err error) bool {

@@ -21,6 +21,8 @@ func TestServerRecoversFromAWithdrawal(t *testing.T) {
 	must(r.author.PublishSealedBrain(ctx, next.Module, next.Model, client.SealTerms{}))
 	r.refresh(ctx, r.models[0], -time.Hour)
 	r.want(429, "risk no longer offers this version", scorePath, oneRow)
+	r.wantRemedy("elsewhere", 1)
+	r.wantProbe("/readyz?replica", quotaUsedUp)
 
 	must(r.author.PublishSealedBrain(ctx, old.Module, old.Model, client.SealTerms{}))
 	r.refresh(ctx, r.models[0], -time.Hour)
