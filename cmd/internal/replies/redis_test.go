@@ -189,7 +189,7 @@ func TestCheckFindsOtherShards(t *testing.T) {
 	awaitCheck(errSharded)
 
 	a.check(ctx)
-	for _, key := range strings.Fields("a b c d e f") {
+	for key := range strings.FieldsSeq("a b c d e f") {
 		a.want(errSharded, key, "a")
 	}
 	a.wantRows(0, 0)

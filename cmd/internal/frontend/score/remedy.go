@@ -3,7 +3,6 @@ package score
 import (
 	"errors"
 	"net/http"
-	"strconv"
 
 	"connectrpc.com/connect"
 
@@ -31,21 +30,18 @@ const (
 // Only short waits are announced. A budget or the limit on losses also recovers, but a library that
 // obeys Retry-After would sleep for hours although another replica can answer.
 func (r remedy) write(h http.Header) {
-	const roomSeconds, recoverySeconds = 1, 5
+	headers := map[remedy]struct{ where, seconds string }{
+		giveUp:        {"never", ""},
+		tryAgain:      {"here", ""},
+		tryElsewhere:  {"elsewhere", ""},
+		awaitRoom:     {"here", "1"},
+		awaitRecovery: {"here", "5"},
+		awaitStart:    {"elsewhere", "5"},
+	}[r]
 
-	switch r {
-	case giveUp:
-		h.Set(retryHeader, "never")
-	case tryElsewhere, awaitStart:
-		h.Set(retryHeader, "elsewhere")
-	default:
-		h.Set(retryHeader, "here")
-	}
-
-	if r == awaitRoom {
-		h.Set("Retry-After", strconv.Itoa(roomSeconds))
-	} else if r == awaitRecovery || r == awaitStart {
-		h.Set("Retry-After", strconv.Itoa(recoverySeconds))
+	h.Set(retryHeader, headers.where)
+	if headers.seconds != "" {
+		h.Set("Retry-After", headers.seconds)
 	}
 }
 
@@ -88,7 +84,7 @@ func remedyFor(status, code string) remedy {
 	}
 }
 
-// isOwnDespiteCode reports whether an error concerns one replica, although its code does not say so.
+// isOwnDespiteCode reports whether an error concerns one replica, whatever its code says.
 func isOwnDespiteCode(err error) bool {
 	return errors.Is(err, errMoved) || errors.Is(err, client.ErrNotPinned) ||
 		errors.Is(err, replies.ErrPassword)

@@ -258,7 +258,7 @@ func (s *Server) admit(next http.Handler) http.Handler {
 
 // refuse writes an error in the protocol of a request.
 func refuse(w http.ResponseWriter, r *http.Request, err error) {
-	remedyOf(err).write(w.Header()) // Here, gRPC has the error only after the headers.
+	remedyOf(err).write(w.Header()) // A remedyWriter would see gRPC's error too late.
 
 	if strings.HasSuffix(r.URL.Path, "/invocations") {
 		writeError(w, err)

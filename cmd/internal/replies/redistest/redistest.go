@@ -69,9 +69,9 @@ func freePort(tb testing.TB) string {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	defer l.Close()
 
 	_, port, _ := net.SplitHostPort(l.Addr().String())
+	_ = l.Close()
 	return port
 }
 
