@@ -43,7 +43,8 @@ func startBalancer(t *testing.T, web *httptest.Server, first, second *rig) balan
 	block = strings.NewReplacer(
 		"10.0.0.1:7490", strings.TrimPrefix(first.url, "http://"),
 		"10.0.0.2:7490", strings.TrimPrefix(second.url, "http://"),
-		"listen 443", "listen unix:"+socket, "/run/", dir+"/", "scoring.internal", "example.com",
+		"127.0.0.1:7480", "unix:"+filepath.Join(dir, "inner.sock"),
+		"listen 443", "listen unix:"+socket, "scoring.internal", "example.com",
 	).Replace(block)
 
 	config := "daemon off; master_process off; pid nginx.pid; events {} http { access_log off;"
