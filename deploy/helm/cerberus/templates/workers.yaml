@@ -119,7 +119,7 @@ spec:
           selector:
             matchLabels:
               {{- merge (dict "role" $role) ($workers.metricLabels | default dict) | toYaml | nindent 14 }}
-        target: { type: AverageValue, averageValue: {{ $own.autoscaling.workPerPod | default $slots | int | quote }} }
+        target: { type: AverageValue, averageValue: {{ $own.autoscaling.workPerPod | default $slots | include "cerberus.number" | quote }} }
 {{- end }}
 {{- end }}
 {{- end }}
