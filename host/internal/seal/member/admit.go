@@ -152,7 +152,7 @@ func (a *admission) admit(ctx context.Context, bytes int64) (err error) {
 	slots := m.slots
 	if bytes > 0 {
 		slots = m.reservedSlots
-		a.freeMemory, err = m.runner.budget.reserve(ctx, a.question.caller.Address, bytes)
+		a.freeMemory, err = m.runner.budget.reserve(ctx, a.question.caller.Address, a.buyer(), bytes)
 		if err != nil {
 			return err
 		}
@@ -163,14 +163,15 @@ func (a *admission) admit(ctx context.Context, bytes int64) (err error) {
 		}()
 	}
 
-	if err := slots.LockContext(ctx); err != nil {
+	freeSlot, err := slots.acquire(ctx, a.buyer(), 1)
+	if err != nil {
 		return err
 	}
 	if a.seal, err = m.acquire(ctx, a.entry); err != nil {
-		slots.Unlock()
+		freeSlot()
 		return err
 	}
-	a.freeSlot = sync.OnceFunc(slots.Unlock)
+	a.freeSlot = sync.OnceFunc(freeSlot)
 	return nil
 }
 

@@ -36,6 +36,12 @@
 //     of another protocol.
 //  3. Put it at the front of the list in the function protocols.
 //
+// # Buyers
+//
+// A buyer is the holder of a quota: an account that the author has named, or all accounts of the
+// pool together. New accounts cost nothing, so slots, cores, lanes and memory are shared among
+// buyers, each by a fairSemaphore, and not among accounts.
+//
 // # Garbled rows
 //
 // Two different garblings under one nonce reveal the model. A member therefore draws a new nonce

@@ -51,7 +51,9 @@ func TestKeyCacheFollowsTheMemory(t *testing.T) {
 	}
 
 	// They also give way to a large run, except for the newest set.
-	done := must(m.runner.reserve(t.Context(), &admission{freeSlot: func() {}}, 3*setBytes))
+	large := laneQueue{runner: m.runner, lane: m.runner.lanes[blockProtocol{}], bytes: 3 * setBytes}
+	defer must(large.enqueue(admissionOf(alice())))()
+	done := must(large.awaitTurn(t.Context(), admissionOf(alice())))
 	defer done()
 	if got := m.Stats().KeyBytes; got != setBytes {
 		t.Errorf("%d sets stay beside a large run, want 1", got/setBytes)

@@ -15,7 +15,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
-	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -26,6 +25,8 @@ const (
 	// CountingSlots is the number of further slots for garbled calls. Such a call can compute for less
 	// time than it waits for the disk, so many must be able to share a commit.
 	CountingSlots = 64
+	// spareSlots admit another buyer while one holds all slots, which can last for a compilation.
+	spareSlots = 1
 )
 
 // Listing is the log's record of a seal.
@@ -98,7 +99,7 @@ type Member struct {
 	store *store
 	// slots bounds the admitted calls, except for those that have reserved memory, which take
 	// reservedSlots.
-	slots, reservedSlots ctxmutex.Mutex
+	slots, reservedSlots *fairSemaphore
 
 	runner   *runner
 	runs     *runTable
@@ -128,15 +129,15 @@ var _ api.Member = (*Member)(nil)
 // Open returns the node's Member, which the caller must close. If there are authors, it disables
 // core dumps for the process, and opens or creates the seal key.
 func Open(cfg Config) (_ *Member, err error) {
-	slots := slotsPerCore * runtime.GOMAXPROCS(0)
+	slots := int64(slotsPerCore * runtime.GOMAXPROCS(0))
 	m := &Member{
-		cfg: cfg, slots: ctxmutex.NewCounting(slots),
-		reservedSlots: ctxmutex.NewCounting(slots + CountingSlots),
+		cfg: cfg, slots: newFairSemaphore(slots, spareSlots),
+		reservedSlots: newFairSemaphore(slots+CountingSlots, spareSlots),
 		entries:       make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
 		changed: make(chan struct{}, 1), runs: newRunTable(cfg.MemoryBytes / 4),
 	}
 	m.runs.pinnedBytesMax = cfg.Run.MemoryBytes / 8
-	m.attempts = newAttemptTable(m.runs)
+	m.attempts = newAttemptTable(m.runs, m.BuyerOf)
 	if len(cfg.Authors) == 0 {
 		return m, nil
 	}

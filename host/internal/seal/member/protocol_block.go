@@ -50,7 +50,7 @@ func (q blockQuery) queue() queue {
 	}
 
 	r := q.plan.runner
-	return fairQueue{runner: r, lane: r.lanes[blockProtocol{}], bytes: q.runBytes()}
+	return laneQueue{runner: r, lane: r.lanes[blockProtocol{}], bytes: q.runBytes()}
 }
 
 // blockPlan returns the Plan for a block of that many rows, or refuses the block.

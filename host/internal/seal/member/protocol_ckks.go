@@ -139,7 +139,7 @@ func (q *ckksQuery) queue() queue {
 	}
 
 	r := q.plan.runner
-	return bootstrapQueue{runner: r, turn: r.lanes[blockProtocol{}].turn, bytes: q.runBytes()}
+	return laneQueue{runner: r, lane: r.bootstraps, bytes: q.runBytes()}
 }
 
 // runBytes returns the memory that the face states for a run.

@@ -96,7 +96,7 @@ func (q longQuery) check(b *sealedBrain) error {
 // suffice for both.
 func (q longQuery) queue() queue {
 	r := q.plan.runner
-	return fairQueue{runner: r, lane: r.lanes[longProtocol{}], bytes: q.runBytes(), work: q.duration()}
+	return laneQueue{runner: r, lane: r.lanes[longProtocol{}], bytes: q.runBytes(), work: q.duration()}
 }
 
 func (q longQuery) forecast() *forecast {

@@ -145,7 +145,7 @@ func TestLongBlockHasItsOwnTurn(t *testing.T) {
 			})
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			must(p.enqueue(abi.Address{}))
+			must(p.enqueue(new(admission)))
 			_, err := p.awaitTurn(ctx, &admission{freeSlot: func() {}})
 			return err == nil
 		}
@@ -157,8 +157,9 @@ func TestLongBlockHasItsOwnTurn(t *testing.T) {
 		if !slices.Equal(got, []bool{true, false, false, true, true}) {
 			t.Errorf("got %v", got)
 		}
-		must(r.lanes[longProtocol{}].enqueue(abi.Address{1}, 2*time.Hour))
-		if _, err := r.lanes[longProtocol{}].enqueue(abi.Address{2}, 1); reasonOf(err) != api.Busy {
+		must(r.lanes[longProtocol{}].enqueue(&place{account: abi.Address{1}, work: 2 * time.Hour}))
+		_, err := r.lanes[longProtocol{}].enqueue(&place{account: abi.Address{2}, work: 1})
+		if reasonOf(err) != api.Busy {
 			t.Errorf("behind hours of work: got %v", err)
 		}
 	})

@@ -142,12 +142,12 @@ func (m *Member) startRun(
 		}
 
 		r := &run{
-			id: id, account: a.question.caller.Address, call: a.question.call,
+			id: id, account: a.question.caller.Address, buyer: a.buyer(), call: a.question.call,
 			model: model{a.charge.secret, record.Subject}, statement: q.statement(record.Subject),
 			multipart: q.info().multipart, freeMemory: a.freeMemory,
 		}
 		if isOnline(req) {
-			r.contended = m.runner.budget.contended
+			r.contended = func() bool { return m.runner.budget.contended(r.account) }
 		}
 
 		started := m.runs.start(r, func(ctx context.Context) (outcome, error) {
@@ -180,7 +180,7 @@ func (m *Member) work(ctx context.Context, a *admission, q query, r *run) (o out
 	}
 
 	queue := q.queue()
-	leave, err := queue.enqueue(a.question.caller.Address)
+	leave, err := queue.enqueue(a)
 	if err != nil {
 		return o, err
 	}

@@ -21,7 +21,7 @@ func pollAttempt(t *testing.T, table *attemptTable, ticket byte, find finder) er
 
 func TestSlowAttemptEndsUnderPolls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		table := newAttemptTable(newRunTable(1))
+		table := newAttemptTable(newRunTable(1), ownBuyer)
 		defer table.runs.close()
 		find := func(ctx context.Context) (access, error) {
 			select {
@@ -42,7 +42,7 @@ func TestSlowAttemptEndsUnderPolls(t *testing.T) {
 
 func TestAbandonedAttemptsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		table := newAttemptTable(newRunTable(1))
+		table := newAttemptTable(newRunTable(1), ownBuyer)
 		var running atomic.Int32
 		find := func(ctx context.Context) (access, error) {
 			running.Add(1)

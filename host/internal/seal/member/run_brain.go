@@ -68,8 +68,8 @@ type runner struct {
 	// keys has the clients' loaded key sets, and keyMisses is [Stats.KeyMisses].
 	keys      *registry.Cache[keyID, fhe.LoadedKeys]
 	keyMisses atomic.Uint64
-	// bootstraps has an element for each call that bootstraps.
-	bootstraps chan struct{}
+	// bootstraps has the calls that bootstrap. It shares its turn with the lane of blocks.
+	bootstraps *lane
 	// lanes has a lane for the large runs of each protocol. The map never changes.
 	lanes map[protocol]*lane
 	// memory is held by large runs, and runBytes is [Stats.RunBytes].
@@ -78,7 +78,8 @@ type runner struct {
 	// budget has the memory of garbled calls.
 	budget *budget
 	// cores is held by garbled runs, and trials by each [trial]. Both have a place for each core.
-	cores, trials ctxmutex.Mutex
+	cores  *fairSemaphore
+	trials ctxmutex.Mutex
 	// warming is set during [Member.warmRow].
 	warming atomic.Bool
 }
@@ -86,18 +87,18 @@ type runner struct {
 func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
 	lanes := make(map[protocol]*lane)
 	for _, p := range protocols() {
-		lanes[p] = newLane()
+		lanes[p] = &lane{turn: newFairSemaphore(1, 0), runsMax: laneRunsMax}
 	}
 
 	return &runner{
 		RunConfig: cfg, now: now, log: log,
 		programs:   registry.NewCache[*compilation, any](cfg.MemoryBytes),
 		keys:       newKeyCache(cfg.MemoryBytes),
-		bootstraps: make(chan struct{}, bootstrapsMax),
+		bootstraps: &lane{turn: lanes[blockProtocol{}].turn, runsMax: bootstrapsMax},
 		lanes:      lanes,
 		memory:     semaphore.NewWeighted(cfg.MemoryBytes + cfg.SpareBytes),
 		budget:     newBudget(cfg.MemoryBytes/GarbledShare, cfg.MemoryBytes/GarbledAccountShare),
-		cores:      ctxmutex.NewCounting(goruntime.GOMAXPROCS(0)),
+		cores:      newFairSemaphore(int64(goruntime.GOMAXPROCS(0)), 0),
 		trials:     ctxmutex.NewCounting(goruntime.GOMAXPROCS(0)),
 	}
 }

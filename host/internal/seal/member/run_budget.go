@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 )
@@ -22,13 +20,16 @@ const (
 	ReserveTimeout = time.Minute
 )
 
-// A budget bounds the memory that calls have reserved, for each account and in all. Calls wait in
-// their order, first for the share of their account, so that its backlog delays no other account. A
-// call that exceeds a limit by itself takes all of it.
+// A budget bounds the memory that calls have reserved, for each account and in all. A call first
+// waits for the share of its account, so that its backlog delays no other account. A call that
+// exceeds a limit by itself takes all of it.
+//
+// A slow reader keeps its memory for minutes. So if one buyer holds all of it, with one large call
+// or with many accounts of the pool, the others together can still reserve one account's share.
 type budget struct {
-	bytesMax, accountBytesMax int64
+	accountBytesMax int64
 
-	total *semaphore.Weighted
+	total *fairSemaphore
 	// reserved is in bytes, and waiting counts calls.
 	reserved, waiting atomic.Int64
 
@@ -39,19 +40,19 @@ type budget struct {
 // A budgetAccount is the share of an account whose calls hold or await memory.
 type budgetAccount struct {
 	calls int
-	share *semaphore.Weighted
+	share *fairSemaphore
 }
 
 func newBudget(bytesMax, accountBytesMax int64) *budget {
 	return &budget{
-		bytesMax: bytesMax, accountBytesMax: accountBytesMax, total: semaphore.NewWeighted(bytesMax),
+		accountBytesMax: accountBytesMax, total: newFairSemaphore(bytesMax, accountBytesMax),
 		accounts: make(map[abi.Address]*budgetAccount),
 	}
 }
 
 // reserve waits until the bytes are free, and takes them. release must be called once.
 func (b *budget) reserve(
-	ctx context.Context, account abi.Address, bytes int64,
+	ctx context.Context, account, buyer abi.Address, bytes int64,
 ) (release func(), err error) {
 	b.waiting.Add(1)
 	defer b.waiting.Add(-1)
@@ -60,16 +61,15 @@ func (b *budget) reserve(
 	ctx, cancel := context.WithTimeoutCause(ctx, ReserveTimeout, busy)
 	defer cancel()
 
-	share := b.enter(account)
-	ofShare := min(bytes, b.accountBytesMax)
-	if share.Acquire(ctx, ofShare) != nil {
+	releaseShare, err := b.enter(account).acquire(ctx, buyer, bytes)
+	if err != nil {
 		b.leave(account)
 		return nil, context.Cause(ctx)
 	}
 
-	ofTotal := min(bytes, b.bytesMax)
-	if b.total.Acquire(ctx, ofTotal) != nil {
-		share.Release(ofShare)
+	releaseTotal, err := b.total.acquire(ctx, buyer, bytes)
+	if err != nil {
+		releaseShare()
 		b.leave(account)
 		return nil, context.Cause(ctx)
 	}
@@ -77,23 +77,30 @@ func (b *budget) reserve(
 
 	return func() {
 		b.reserved.Add(-bytes)
-		b.total.Release(ofTotal)
-		share.Release(ofShare)
+		releaseTotal()
+		releaseShare()
 		b.leave(account)
 	}, nil
 }
 
-// contended reports whether a call is waiting for memory.
-func (b *budget) contended() bool { return b.waiting.Load() > 0 }
+// contended reports whether a call is waiting for memory that an account could free. A call that
+// waits for the share of another account is not.
+func (b *budget) contended(account abi.Address) bool {
+	b.mu.Lock()
+	own := b.accounts[account]
+	b.mu.Unlock()
+
+	return b.total.contended() || own != nil && own.share.contended()
+}
 
 // enter adds a call to an account, and returns the account's share.
-func (b *budget) enter(account abi.Address) *semaphore.Weighted {
+func (b *budget) enter(account abi.Address) *fairSemaphore {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
 	own := b.accounts[account]
 	if own == nil {
-		own = &budgetAccount{share: semaphore.NewWeighted(b.accountBytesMax)}
+		own = &budgetAccount{share: newFairSemaphore(b.accountBytesMax, 0)}
 		b.accounts[account] = own
 	}
 	own.calls++

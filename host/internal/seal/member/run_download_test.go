@@ -286,9 +286,7 @@ func TestGarbledCallersAreQueued(t *testing.T) {
 	l := newLoopback(w, false)
 	callBytes := garbledCallBytes(w.face, 1)
 	l.runner.budget = newBudget(8*callBytes, 2*callBytes)
-	for range cap(l.runner.cores) {
-		l.runner.cores.Lock()
-	}
+	freeCores := must(l.runner.cores.acquire(t.Context(), alice(), l.runner.cores.size))
 
 	var group sync.WaitGroup
 	for i := range uint64(callers) {
@@ -305,9 +303,7 @@ func TestGarbledCallersAreQueued(t *testing.T) {
 		t.Errorf("without a core or memory: %+v", stats)
 	}
 
-	for range cap(l.runner.cores) {
-		l.runner.cores.Unlock()
-	}
+	freeCores()
 	group.Wait()
 	if stats := l.Stats(); stats.Questions != callers || stats.Refused > 0 {
 		t.Errorf("at the end: %+v", stats)

@@ -17,11 +17,11 @@ import (
 
 const (
 	// laneRunsMax bounds the running and waiting calls of a lane, and accountRunsMax those of one
-	// account.
+	// account. See [lane.hasRoom] for the exception.
 	laneRunsMax, accountRunsMax = 16, 4
 	// laneTimeMax bounds the predicted time of the runs that are ahead of a new one.
 	laneTimeMax = 30 * time.Minute
-	// bootstrapsMax bounds the running and waiting calls that bootstrap.
+	// bootstrapsMax replaces laneRunsMax for the calls that bootstrap.
 	bootstrapsMax = 4
 )
 
@@ -68,7 +68,7 @@ func (r *runner) checkCost(cost face.Cost, name string) error {
 // it is counted, while only a counted call can hold a turn.
 type queue interface {
 	// enqueue takes a place without waiting, or refuses the call. leave gives the place up.
-	enqueue(account abi.Address) (leave func(), err error)
+	enqueue(a *admission) (leave func(), err error)
 	// awaitTurn waits until the enqueued run may start. done ends the turn, and precedes leave.
 	awaitTurn(ctx context.Context, a *admission) (done func(), err error)
 }
@@ -76,52 +76,30 @@ type queue interface {
 // noQueue starts a small run at once. The run keeps its work slot, which bounds such runs.
 type noQueue struct{}
 
-func (noQueue) enqueue(abi.Address) (func(), error) { return func() {}, nil }
+func (noQueue) enqueue(*admission) (func(), error) { return func() {}, nil }
 
 func (noQueue) awaitTurn(context.Context, *admission) (func(), error) { return func() {}, nil }
 
 // A coreQueue starts a run that uses one goroutine when a core is free. The run keeps its work slot
 // until its turn ends, which bounds the counted runs that wait.
-type coreQueue struct{ cores ctxmutex.Mutex }
+type coreQueue struct{ cores *fairSemaphore }
 
-func (coreQueue) enqueue(abi.Address) (func(), error) { return func() {}, nil }
+func (coreQueue) enqueue(*admission) (func(), error) { return func() {}, nil }
 
 func (q coreQueue) awaitTurn(ctx context.Context, a *admission) (func(), error) {
-	if err := q.cores.LockContext(ctx); err != nil {
+	freeCore, err := q.cores.acquire(ctx, a.buyer(), 1)
+	if err != nil {
 		return nil, err
 	}
 
 	return func() {
-		q.cores.Unlock()
+		freeCore()
 		a.freeSlot() // The booking can take longer than the run.
 	}, nil
 }
 
-// A bootstrapQueue starts a run that bootstraps when it has a turn and its bytes of memory.
-type bootstrapQueue struct {
-	runner *runner
-	turn   ctxmutex.Mutex
-	bytes  int64
-}
-
-func (q bootstrapQueue) enqueue(abi.Address) (func(), error) {
-	select {
-	case q.runner.bootstraps <- struct{}{}:
-		return func() { <-q.runner.bootstraps }, nil
-	default:
-		return nil, api.Refuse(api.Busy, "", "this member already has %d questions that bootstrap",
-			bootstrapsMax)
-	}
-}
-
-func (q bootstrapQueue) awaitTurn(ctx context.Context, a *admission) (func(), error) {
-	return q.runner.reserve(ctx, a, q.bytes, q.turn)
-}
-
-// A fairQueue starts a large run when it has the turn of a lane and its bytes of memory. The run
-// first waits for those of its own account, so that an account with many runs takes turns with the
-// others.
-type fairQueue struct {
+// A laneQueue starts a large run when it has the turn of a lane and its bytes of memory.
+type laneQueue struct {
 	runner *runner
 	lane   *lane
 	bytes  int64
@@ -129,95 +107,23 @@ type fairQueue struct {
 	work time.Duration
 }
 
-func (q fairQueue) enqueue(account abi.Address) (func(), error) {
-	return q.lane.enqueue(account, q.work)
+func (q laneQueue) enqueue(a *admission) (func(), error) {
+	return q.lane.enqueue(&place{account: a.question.caller.Address, buyer: a.buyer(), work: q.work})
 }
 
-func (q fairQueue) awaitTurn(ctx context.Context, a *admission) (func(), error) {
-	accountTurn := q.lane.turnOf(a.question.caller.Address)
-	return q.runner.reserve(ctx, a, q.bytes, accountTurn, q.lane.turn)
-}
-
-// A lane holds large runs, of which one is in progress at a time.
-type lane struct {
-	// turn is held by the run in progress.
-	turn ctxmutex.Mutex
-
-	mu sync.Mutex
-	// runs counts all runs, work is their predicted time, and accounts has their callers.
-	runs     int
-	work     time.Duration
-	accounts map[abi.Address]*laneAccount
-}
-
-// A laneAccount holds the runs of one account in a lane.
-type laneAccount struct {
-	runs int
-	// turn is held by the run that has or awaits the turn of the lane.
-	turn ctxmutex.Mutex
-}
-
-func newLane() *lane {
-	return &lane{turn: ctxmutex.New(), accounts: make(map[abi.Address]*laneAccount)}
-}
-
-// enqueue adds a run with its predicted time, unless the lane or the account's share is full.
-func (l *lane) enqueue(account abi.Address, work time.Duration) (leave func(), err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-
-	own := l.accounts[account]
-	if own == nil {
-		own = &laneAccount{turn: ctxmutex.New()}
-	}
-	if l.runs == laneRunsMax || own.runs == accountRunsMax || l.work > laneTimeMax {
-		return nil, api.Refuse(api.Busy, "", "this member already has %d blocks to answer, %d of them "+
-			"for this account", l.runs, own.runs)
-	}
-
-	l.runs++
-	l.work += work
-	own.runs++
-	l.accounts[account] = own
-
-	return func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-
-		l.runs--
-		l.work -= work
-		own.runs--
-		if own.runs == 0 {
-			delete(l.accounts, account)
-		}
-	}, nil
-}
-
-// turnOf returns the turn of an account that has a run in the lane.
-func (l *lane) turnOf(account abi.Address) ctxmutex.Mutex {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.accounts[account].turn
-}
-
-// reserve takes the turns in their order, and then the memory of a large run. done releases all of
-// them.
-func (r *runner) reserve(
-	ctx context.Context, a *admission, bytes int64, turns ...ctxmutex.Mutex,
-) (done func(), err error) {
+func (q laneQueue) awaitTurn(ctx context.Context, a *admission) (func(), error) {
 	// The wait can take minutes, during which other seals must be served.
 	a.freeSlot()
 
-	for i, turn := range turns {
-		if err := turn.LockContext(ctx); err != nil {
-			unlockAll(turns[:i])
-			return nil, err
-		}
+	endTurn, err := q.lane.awaitTurn(ctx, a.question.caller.Address, a.buyer())
+	if err != nil {
+		return nil, err
 	}
 
-	bytes = min(bytes, r.MemoryBytes)
+	r := q.runner
+	bytes := min(q.bytes, r.MemoryBytes)
 	if err := r.memory.Acquire(ctx, bytes); err != nil {
-		unlockAll(turns)
+		endTurn()
 		return nil, err
 	}
 	r.runBytes.Add(bytes)
@@ -226,12 +132,95 @@ func (r *runner) reserve(
 	return func() {
 		r.runBytes.Add(-bytes)
 		r.memory.Release(bytes)
-		unlockAll(turns)
+		endTurn()
 	}, nil
 }
 
-func unlockAll(turns []ctxmutex.Mutex) {
-	for _, turn := range slices.Backward(turns) {
-		turn.Unlock()
+// A lane holds large runs, of which one is in progress at a time.
+type lane struct {
+	// turn is held by the run in progress. Several lanes may share it.
+	turn    *fairSemaphore
+	runsMax int
+
+	mu sync.Mutex
+	// places has the running and waiting runs, the oldest first.
+	places []*place
+}
+
+// A place is a run in a lane.
+type place struct {
+	account, buyer abi.Address
+	// work is the predicted time of the run.
+	work time.Duration
+	// accountTurn is the same for all runs of an account. It is held by the one that has or awaits the
+	// turn of the lane, so that the accounts of the pool take turns, too.
+	accountTurn ctxmutex.Mutex
+}
+
+// enqueue adds a run, unless the lane or the account's share is full.
+func (l *lane) enqueue(p *place) (leave func(), err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	own := 0
+	p.accountTurn = ctxmutex.New()
+	for _, other := range l.places {
+		if other.account == p.account {
+			own++
+			p.accountTurn = other.accountTurn
+		}
 	}
+	if own == accountRunsMax || !l.hasRoom(p.buyer) {
+		return nil, api.Refuse(api.Busy, "", "this member already has %d long runs to do, %d of them "+
+			"for this account", len(l.places), own)
+	}
+	l.places = append(l.places, p)
+
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.places = slices.DeleteFunc(l.places, func(other *place) bool { return other == p })
+	}, nil
+}
+
+// hasRoom reports whether the runs ahead of a buyer's new one are within the limits. A buyer's
+// first run waits for only one run of each other buyer, so their backlogs do not keep it out.
+// l.mu must be held.
+func (l *lane) hasRoom(buyer abi.Address) bool {
+	isFirst := !slices.ContainsFunc(l.places, func(p *place) bool { return p.buyer == buyer })
+
+	var runs int
+	var work time.Duration
+	seen := make(map[abi.Address]bool)
+	for _, p := range l.places {
+		if !isFirst || !seen[p.buyer] {
+			runs++
+			work += p.work
+		}
+		seen[p.buyer] = true
+	}
+	return runs < l.runsMax && work <= laneTimeMax
+}
+
+// awaitTurn waits until an enqueued run of an account may start.
+func (l *lane) awaitTurn(ctx context.Context, account, buyer abi.Address) (end func(), err error) {
+	l.mu.Lock()
+	i := slices.IndexFunc(l.places, func(p *place) bool { return p.account == account })
+	accountTurn := l.places[i].accountTurn
+	l.mu.Unlock()
+
+	if err := accountTurn.LockContext(ctx); err != nil {
+		return nil, err
+	}
+
+	endTurn, err := l.turn.acquire(ctx, buyer, 1)
+	if err != nil {
+		accountTurn.Unlock()
+		return nil, err
+	}
+
+	return func() {
+		endTurn()
+		accountTurn.Unlock()
+	}, nil
 }

@@ -38,17 +38,17 @@ func TestLongRunsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := queueOf(newRunner(RunConfig{}, nil, nil), f)
 		var leave func()
+		freed := 0
+		a := &admission{freeSlot: func() { freed++ }}
 		for range bootstrapsMax {
-			leave = must(b.enqueue(abi.Address{}))
+			leave = must(b.enqueue(a))
 		}
-		if _, err := b.enqueue(abi.Address{}); reasonOf(err) != api.Busy {
+		if _, err := b.enqueue(a); reasonOf(err) != api.Busy {
 			t.Errorf("a full queue: %v", err)
 		}
 		leave()
-		must(b.enqueue(abi.Address{}))
+		must(b.enqueue(a))
 
-		freed := 0
-		a := &admission{freeSlot: func() { freed++ }}
 		done := must(b.awaitTurn(t.Context(), a))
 		ctx, cancel := context.WithTimeout(t.Context(), compileTimeout)
 		defer cancel()
@@ -74,7 +74,7 @@ func TestBlocksOfAccountsAlternate(t *testing.T) {
 			calls.Go(func() {
 				a := &admission{freeSlot: func() {}}
 				a.question.caller.Address[0] = account
-				defer must(b.enqueue(abi.Address{account}))()
+				defer must(b.enqueue(a))()
 				defer must(b.awaitTurn(t.Context(), a))()
 				order = append(order, account)
 				<-time.After(time.Minute)
@@ -88,22 +88,22 @@ func TestBlocksOfAccountsAlternate(t *testing.T) {
 }
 
 func TestQueueOfBlocksIsBounded(t *testing.T) {
-	l := newLane()
+	l := &lane{runsMax: laneRunsMax}
 	var leave func()
 	for i := range laneRunsMax {
 		account := abi.Address{byte(i / accountRunsMax)}
-		leave = must(l.enqueue(account, 0))
+		leave = must(l.enqueue(&place{account: account}))
 		if i == accountRunsMax-1 {
-			if _, err := l.enqueue(account, 0); reasonOf(err) != api.Busy {
+			if _, err := l.enqueue(&place{account: account}); reasonOf(err) != api.Busy {
 				t.Errorf("a block beyond the account's share: %v", err)
 			}
 		}
 	}
-	if _, err := l.enqueue(abi.Address{0xff}, 0); reasonOf(err) != api.Busy {
+	if _, err := l.enqueue(&place{account: abi.Address{0xff}}); reasonOf(err) != api.Busy {
 		t.Errorf("a full queue: %v", err)
 	}
 	leave()
-	must(l.enqueue(abi.Address{0xff}, 0))
+	must(l.enqueue(&place{account: abi.Address{0xff}}))
 }
 
 func TestBlockOfForestIsRefusedBeforeAnyWork(t *testing.T) {

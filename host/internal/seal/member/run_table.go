@@ -47,12 +47,14 @@ type run struct {
 	// id is the result of [runID], which covers the account and the use.
 	id      abi.Digest
 	account abi.Address
+	// buyer is that of the [admission].
+	buyer abi.Address
 	// call is that of the request that started the run.
 	call *cerberusv1.SealCall
 	// model and statement let a poll get the signed answer without the inputs.
 	model     model
 	statement statement
-	// contended reports whether other calls wait for memory. It is nil unless the call is online.
+	// contended reports whether other calls wait for its memory. It is nil unless the call is online.
 	contended func() bool
 	// multipart is that of the [queryInfo].
 	multipart bool
@@ -191,28 +193,43 @@ func (t *runTable) finish(r *run) {
 	})
 }
 
-// trim evicts matching answers until they are within a count and a size. It prefers those that have
-// been sent, and then the oldest. t.mu must be held.
+// trim evicts matching answers until they are within a count and a size. t.mu must be held.
 func (t *runTable) trim(count int, bytes int64, match func(*run) bool) {
-	var sent, unsent []*run
+	var matching []*run
+	// held counts an empty answer as one byte, so that many of them also weigh.
+	held := make(map[abi.Address]int)
 	for _, r := range t.stored {
-		switch {
-		case !match(r):
-			continue
-		case r.servings > 0 && !r.pinned:
-			sent = append(sent, r)
-		default:
-			unsent = append(unsent, r)
+		if match(r) {
+			matching = append(matching, r)
+			held[r.buyer] += max(1, len(r.outcome.answer))
+			bytes -= int64(len(r.outcome.answer))
 		}
-		count, bytes = count-1, bytes-int64(len(r.outcome.answer))
 	}
-	for _, r := range append(sent, unsent...) {
-		if count >= 0 && bytes >= 0 {
-			break
-		}
-		count, bytes = count+1, bytes+int64(len(r.outcome.answer))
+
+	for len(matching) > 0 && (len(matching) > count || bytes < 0) {
+		i := nextVictim(matching, held)
+		r := matching[i]
+		matching = slices.Delete(matching, i, i+1)
+
+		held[r.buyer] -= max(1, len(r.outcome.answer))
+		bytes += int64(len(r.outcome.answer))
 		t.evict(r)
 	}
+}
+
+// nextVictim returns the index of the oldest answer that has been sent. Otherwise it returns that
+// of the oldest answer of the buyer that holds most, so a buyer that reads nothing evicts its own.
+func nextVictim(runs []*run, held map[abi.Address]int) int {
+	victim := 0
+	for i, r := range runs {
+		if r.servings > 0 && !r.pinned {
+			return i
+		}
+		if held[r.buyer] > held[runs[victim].buyer] {
+			victim = i
+		}
+	}
+	return victim
 }
 
 // evict forgets an answer, if it is stored. t.mu must be held.
