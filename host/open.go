@@ -302,6 +302,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Pools:        n.service.Pools(n.relay),
 		Exams:        n.service.Exams(),
 		Checkpoints:  n.service.Accounts,
+		BuyerOf:      n.buyerOf(),
 	})
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/internal/seal/member"
 	"github.com/cerberus-host/cerberus/host/logbook"
@@ -54,6 +55,14 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 		metrics.Gauge("cerberus_seal_garbled_waiting", "Garbled calls that wait for memory.",
 			func() float64 { return float64(stats().GarbledWaiting) }),
 	)
+}
+
+// buyerOf returns [api.Config.BuyerOf], which is nil unless the node serves seals.
+func (n *Node) buyerOf() func(abi.Address) abi.Address {
+	if len(n.opts.Config.SealsOf) == 0 {
+		return nil
+	}
+	return n.member.BuyerOf
 }
 
 // bookedAmount returns the amount of a receipt that the log has committed.

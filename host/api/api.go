@@ -12,6 +12,7 @@ import (
 	"connectrpc.com/grpcreflect"
 	"connectrpc.com/validate"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/internal/delivery"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -65,6 +66,9 @@ type Config struct {
 	// RequestsMax and WatchesMax bound the unary calls and the streams in flight; 0 means
 	// the defaults.
 	RequestsMax, WatchesMax int
+	// BuyerOf returns the same address for all accounts that count as one buyer. If it is set, half of
+	// RequestsMax more calls are admitted for buyers that have few in flight.
+	BuyerOf func(account abi.Address) abi.Address
 }
 
 // New builds the handler of all services. It fails only if the schema's own rules cannot be
@@ -138,7 +142,8 @@ func New(cfg Config) (http.Handler, error) {
 	reflector := grpcreflect.NewStaticReflector(serviceNames()...)
 	mux.Handle(grpcreflect.NewHandlerV1(reflector, limits))
 	mux.Handle(grpcreflect.NewHandlerV1Alpha(reflector, limits))
-	return cfg.withLanguage(cfg.guard(cfg.Authenticate(mux)), mux, limits, options), nil
+	guarded := cfg.guard(cfg.Authenticate(cfg.assignSeats(mux)))
+	return cfg.withLanguage(guarded, mux, limits, options), nil
 }
 
 func serviceNames() []string {

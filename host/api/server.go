@@ -56,9 +56,13 @@ func NewServer(h http.Handler, now func() time.Time) *http.Server {
 
 // guard refuses what is too much at once, before anything reads it.
 func (cfg Config) guard(next http.Handler) http.Handler {
-	unary := make(chan struct{}, orDefault(cfg.RequestsMax, RequestsMaxDefault))
-	watches := make(chan struct{}, orDefault(cfg.WatchesMax, WatchesMaxDefault))
-	polls := make(chan struct{}, PollsMax)
+	unary := newSeats(orDefault(cfg.RequestsMax, RequestsMaxDefault), 0)
+	if cfg.BuyerOf != nil {
+		unary.reserve = unary.size / reserveShare
+	}
+
+	watches := newSeats(orDefault(cfg.WatchesMax, WatchesMaxDefault), 0)
+	polls := newSeats(PollsMax, 0)
 	limited := http.MaxBytesHandler(next, bodyBytesMax)
 	small := http.MaxBytesHandler(next, pollBytesMax)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -71,22 +75,6 @@ func (cfg Config) guard(next http.Handler) http.Handler {
 			cfg.seat(unary, limited, w, r)
 		}
 	})
-}
-
-// seat serves a request if one of the seats is free, and refuses it otherwise.
-func (cfg Config) seat(
-	seats chan struct{}, next http.Handler, w http.ResponseWriter, r *http.Request,
-) {
-	select {
-	case seats <- struct{}{}:
-		defer func() { <-seats }()
-		next.ServeHTTP(w, r)
-	default:
-		err := WriteError(w, r, Refuse(Busy, "", "%d requests are in flight", cap(seats)))
-		if err != nil {
-			cfg.Log.DebugContext(r.Context(), "writing the response failed", "error", err)
-		}
-	}
 }
 
 func orDefault(n, otherwise int) int {
