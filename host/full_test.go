@@ -42,7 +42,7 @@ func TestOutcomeWaitsForTheDisk(t *testing.T) {
 }
 
 // A leader without space refuses work for all nodes. It used to go on leading while the others
-// had space.
+// had space, and later while they had less than twice the floor.
 func TestAFullLeaderHandsOver(t *testing.T) {
 	var full [3]atomic.Bool
 	c := hosttest.StartCluster(t, time.Now, len(full), func(i int, o *host.Options) {
@@ -50,7 +50,7 @@ func TestAFullLeaderHandsOver(t *testing.T) {
 			if full[i].Load() {
 				return o.Config.DiskFloorBytes - 1, nil
 			}
-			return 1 << 40, nil
+			return o.Config.DiskFloorBytes * 9 / 8, nil
 		}
 	})
 	leader := c.Leader(0)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/internal/wording"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -14,7 +15,7 @@ import (
 const reasonBytesMax, failedAuditsMax = 200, 256
 
 // errDiskFull is why a node with less free space than its floor fails the readiness probe.
-var errDiskFull = errors.New("the disk is full")
+var errDiskFull = errors.New(wording.DiskFull)
 
 // accepting is the readiness probe: it returns nil if the node accepts new tasks. Unlike
 // [Node.ready], it fails on a full disk and during a preparation. Clients wait for ready before

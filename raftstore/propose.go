@@ -174,8 +174,9 @@ func (n *Node) proposeError(err error) error {
 	return errors.Join(fmt.Errorf("%w: %w", ErrMaybeApplied, err), n.usable())
 }
 
-// floorHard is the share of the floor below which nothing at all is accepted.
-const floorHard = 4
+// HardFloorDivisor divides [Config.FreeBytesFloor] to give the free space below which a leader
+// accepts no command at all.
+const HardFloorDivisor = 4
 
 // checkDisk refuses new work when the disk is nearly full, early enough that what ends or
 // removes work can still be recorded.
@@ -196,7 +197,7 @@ func (n *Node) checkDisk(kind raftlogv1.CommandType) error {
 		raftlogv1.CommandType_COMMAND_TYPE_ASSIGN_WORK,
 		raftlogv1.CommandType_COMMAND_TYPE_LEASE_TASK:
 	default:
-		floor /= floorHard
+		floor /= HardFloorDivisor
 	}
 	if free < floor {
 		return fmt.Errorf("%w: %d bytes are free, the minimum is %d", ErrDiskFull, free, floor)

@@ -73,6 +73,10 @@ type Pulse struct {
 	leads time.Time
 	// links has an entry for each node that is probed.
 	links map[abi.Address]*link
+	// grade is that of this node as the leader, since the time graded. yielded is when it last tried
+	// to hand over because of it.
+	grade           grade
+	graded, yielded time.Time
 
 	// staleChecks is the count of [Pulse.checkFreshness].
 	staleChecks atomic.Int64
@@ -303,31 +307,6 @@ func (p *Pulse) silent(n *state.Node, members []raftstore.MemberStatus) time.Dur
 	return p.round.Sub(at) // a pause within this round must not count
 }
 
-// yield hands leadership to the voter with most space if this node's disk is full: the leader's
-// disk decides whether the cluster takes work.
-func (p *Pulse) yield(ctx context.Context, nodes []state.Node) error {
-	own, err := p.Raft.Stats()
-	if err != nil || own.FreeBytes >= own.FreeBytesFloor {
-		return err
-	}
-	var heir abi.Address
-	most := 2 * int64(own.FreeBytesFloor) // it should not be full at once, too
-	p.mu.Lock()
-	for _, n := range nodes {
-		last := p.heard[n.Address]
-		if n.Voter && last.freeBytes > most && p.Now().Sub(last.at) < p.SilenceMax {
-			heir, most = n.Address, last.freeBytes
-		}
-	}
-	p.mu.Unlock()
-	if heir.IsZero() {
-		return nil
-	}
-	p.Log.WarnContext(ctx, "the disk is full; transferring leadership", "node", heir,
-		"free_bytes", own.FreeBytes)
-	return p.Raft.Members().Lead(ctx, heir)
-}
-
 // look gives back the leases of the nodes that were silent for too long.
 func (p *Pulse) look(ctx context.Context) error {
 	var nodes []state.Node
@@ -343,7 +322,7 @@ func (p *Pulse) look(ctx context.Context) error {
 			"node", next)
 		return p.Raft.Members().Lead(ctx, next)
 	}
-	errs := []error{p.yield(ctx, nodes), p.back(ctx)}
+	errs := []error{p.yield(ctx, members), p.back(ctx)}
 	for _, n := range nodes {
 		silent := p.silent(&n, members)
 		if n.Address == p.Self() || silent < p.SilenceMax || !p.Leading() {

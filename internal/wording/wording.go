@@ -9,5 +9,9 @@ import "errors"
 // send this text, so it must not change.
 const DiskStalled = "the disk is stalled"
 
+// DiskFull begins the reason why a node that only lacks disk space is not ready. Released nodes
+// send this text, so it must not change.
+const DiskFull = "the disk is full"
+
 // ErrSealedList is returned when a sealed list is opened as a Brain. Its text follows the name.
 var ErrSealedList = errors.New("is a sealed list, not a Brain")
