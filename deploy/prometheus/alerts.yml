@@ -246,6 +246,28 @@ groups:
             {{- with $labels.pool }} of the pool {{ . }}{{ end }} takes them
           description: "Start the missing nodes or workers. Run `cerberus doctor`, which gives the cause."
 
+      - alert: CerberusBookingsOverdue
+        expr: cerberus_vouchers_overdue > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot book {{ $value }} vouchers"
+          description: >-
+            The rows that it has served are on no invoice, and go unpaid when their vouchers expire,
+            within the hour. Usually the leader's disk is full, or there is no leader. Run `cerberus
+            doctor`, which gives the cause, the first expiry and the fix.
+
+      - alert: CerberusVouchersLost
+        expr: >-
+          cerberus_vouchers_lost_total > 0
+          unless cerberus_vouchers_lost_total == cerberus_vouchers_lost_total offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has given up booking vouchers"
+          description: >-
+            They expired, or the log refused them; the node's log says which. `cerberus seal
+            reconcile` shows the rows that invoices lack.
+
       - alert: CerberusSetupMismatch
         expr: cerberus_setup_mismatch == 1
         for: 5m

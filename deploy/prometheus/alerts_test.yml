@@ -233,6 +233,30 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="CerberusBackupOverdue"}', value: 1}]
 
+  - name: CerberusBookingsOverdue
+    interval: 1m
+    input_series:
+      - *up
+      - series: cerberus_vouchers_overdue{job="cerberus",instance="a"}
+        values: 0+0x70 3+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusBookingsOverdue"}', value: 1}]
+
+  - name: CerberusVouchersLost
+    interval: 1m
+    input_series:
+      - *up
+      - series: cerberus_vouchers_lost_total{job="cerberus",instance="a"}
+        values: 0+0x70 1+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusVouchersLost"}', value: 1}]
+
   - name: CerberusSetupMismatch
     interval: 1m
     input_series:

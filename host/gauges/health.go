@@ -50,6 +50,15 @@ func (n Parts) healthGauges(m *telemetry.Metrics) error {
 		m.Gauge("cerberus_certificate_expiring",
 			"1 if the certificate of --tls-cert has expired or is overdue for renewal.",
 			func() float64 { return telemetry.Truth(n.Pulse.Report().GetCertificateExpiring()) }),
+		m.Gauge("cerberus_vouchers_overdue", "Vouchers for served work that this node cannot book.",
+			func() float64 { return float64(n.Pulse.Report().GetBookingBacklog().GetVouchers()) }),
+		m.Gauge("cerberus_vouchers_expiry_timestamp_seconds",
+			"When the first overdue voucher expires, in seconds since 1970; 0 if none is overdue.",
+			func() float64 {
+				return float64(n.Pulse.Report().GetBookingBacklog().GetExpiryMs()) / millisPerSecond
+			}),
+		m.Counter("cerberus_vouchers_lost_total", "Vouchers that this node has given up booking.", nil,
+			func() float64 { return float64(n.Pulse.Report().GetVouchersLost()) }),
 		m.Gauge("cerberus_nodes_banned", "Nodes that are banned from priced tasks.",
 			cluster(func(h *cerberusv1.ClusterHealth) int { return len(h.GetBans()) })),
 		m.Gauge("cerberus_limits_unmet", "Limits of the policy that this cluster cannot meet.",

@@ -172,6 +172,7 @@ func (e *examination) checkNodes(nodes []*cerberusv1.Node) (time.Duration, cutLi
 
 	e.fail("bucket", checkBuckets(reports))
 	e.fail("backups", checkBackups(reports))
+	e.checkBookings(reports)
 	e.checkCertificates(reports, e.config.Now().Add(trueOffset))
 	if damaged := damagedText(reports); damaged != "" {
 		e.warn("corruption", damaged)

@@ -146,6 +146,29 @@ func TestDoctorKnowsClocksAndStores(t *testing.T) {
 	}
 }
 
+func TestDoctorKnowsBookings(t *testing.T) {
+	check := func(h *cerberusv1.NodeHealth) (f Findings) {
+		f.checkBookings([]nodeReport{{NodeHealth: h, name: "node a"}})
+		return f
+	}
+
+	if f := check(new(cerberusv1.NodeHealth)); len(f) > 0 {
+		t.Errorf("a healthy node: %v", f)
+	}
+	if f := check(&cerberusv1.NodeHealth{VouchersLost: 1}); len(f) != 1 || !f[0].Warning {
+		t.Errorf("a lost voucher: %v", f)
+	}
+
+	f := check(&cerberusv1.NodeHealth{BookingBacklog: &cerberusv1.BookingBacklog{
+		Vouchers: 2, ExpiryMs: 1.9e12, Cause: "of the cause", Fix: "the fix",
+	}})
+	for _, want := range []string{"node a", "2 vouchers", "the cause", "unpaid", "2030-", "the fix"} {
+		if err := f.Err(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("overdue bookings: %v lacks %q", err, want)
+		}
+	}
+}
+
 // TestDoctorWaitsForAnElection checks that a leader's failure a moment ago is not reported as a
 // cluster without a leader.
 func TestDoctorWaitsForAnElection(t *testing.T) {

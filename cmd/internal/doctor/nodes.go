@@ -56,6 +56,30 @@ func checkBackups(reports []nodeReport) error {
 		"`cerberus backup save FILE`")
 }
 
+// checkBookings fails while a node cannot book the work that it has served, and warns of vouchers
+// that a node has given up. It is listed only in those cases.
+func (f *Findings) checkBookings(reports []nodeReport) {
+	var overdue []error
+	var lost []string
+	for _, r := range reports {
+		if b := r.GetBookingBacklog(); b != nil {
+			overdue = append(overdue, fmt.Errorf("%s cannot book %s, because %s. The work goes unpaid "+
+				"if they expire, the first at %s: %s", r.name, display.Counted(int(b.GetVouchers()), "voucher"),
+				b.GetCause(), cluster.TimeText(b.GetExpiryMs()), b.GetFix()))
+		}
+		if n := r.GetVouchersLost(); n > 0 {
+			lost = append(lost, fmt.Sprintf("%s has given up booking %s since it started", r.name,
+				display.Counted(int(n), "voucher")))
+		}
+	}
+
+	f.fail("bookings", errors.Join(overdue...))
+	if err := problems(lost, "its log says why, and `cerberus seal reconcile` shows the rows that "+
+		"invoices lack"); err != nil {
+		f.warn("vouchers", err.Error())
+	}
+}
+
 // checkCertificates fails for a certificate of --tls-cert that has expired, and warns of one that
 // soon will. It is listed only if a node has one.
 func (f *Findings) checkCertificates(reports []nodeReport, now time.Time) {

@@ -82,8 +82,11 @@ type Book struct {
 	// recovered has the sessions of an earlier process, each with its redemption until that is booked
 	// or has expired.
 	recovered map[sessionID][]byte
-	// failed is set once a redemption has failed.
-	stopped, failed bool
+	// proposals has the redemptions that the log has yet to accept.
+	proposals map[*proposal]struct{}
+	// lost counts the sessions whose redemption has failed.
+	lost    uint64
+	stopped bool
 
 	redemptions sync.WaitGroup
 }
@@ -125,6 +128,7 @@ func New(cfg Config) *Book {
 	return &Book{
 		cfg: cfg, sessions: make(map[sessionID]*session), waiters: make(map[abi.Address]waiter),
 		payers: make(map[abi.Address]map[sessionID]*session), recovered: make(map[sessionID][]byte),
+		proposals: make(map[*proposal]struct{}),
 	}
 }
 

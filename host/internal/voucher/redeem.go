@@ -64,12 +64,15 @@ func (b *Book) close(client abi.Address, token []byte, await uint64) *session {
 	return s
 }
 
-// Run ends sessions as they expire. When ctx is done, it ends all of them and returns after their
-// redemptions.
+// Run ends sessions as they expire, and warns of overdue redemptions. When ctx is done, it ends all
+// sessions and returns after their redemptions.
 func (b *Book) Run(ctx context.Context) {
+	var warned time.Time
 	for retry.Sleep(ctx, checkInterval) == nil {
 		b.expire()
+		warned = b.reportBacklog(ctx, warned)
 	}
+
 	b.mu.Lock()
 	for _, s := range b.sessions {
 		b.end(s)
@@ -110,7 +113,9 @@ func (b *Book) end(s *session) {
 
 		b.mu.Lock()
 		b.remove(s)
-		b.failed = b.failed || s.err != nil
+		if s.err != nil {
+			b.lost++
+		}
 		b.mu.Unlock()
 		close(s.done)
 	})
@@ -134,9 +139,17 @@ func (b *Book) redeem(v *voucher, used uint64) (receipt *uint64, err error) {
 func (b *Book) propose(ctx context.Context, cmd *raftlogv1.Command) (*uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.timeLeft(cmd))
 	defer cancel()
+
+	p, done := b.track(cmd)
+	defer done()
+
 	var resp state.Response
 	err := logbook.RetryWhile(ctx, isRetryable, func() (err error) {
 		resp, err = b.cfg.Log.Propose(ctx, cmd)
+
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		p.err = err
 		return err
 	})
 	number, _ := resp.Receipt()
@@ -246,7 +259,7 @@ func (b *Book) submit(ctx context.Context, cmd *raftlogv1.Command) (uint64, erro
 func (b *Book) Settled() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.sessions) == 0 && !b.failed
+	return len(b.sessions) == 0 && b.lost == 0
 }
 
 func isRetryable(err error) bool {

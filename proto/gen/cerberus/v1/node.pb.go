@@ -564,8 +564,12 @@ type NodeHealth struct {
 	FailedAudits [][]byte `protobuf:"bytes,13,rep,name=failed_audits,json=failedAudits,proto3" json:"failed_audits,omitempty"`
 	// The nodes that report that they cannot connect to this node.
 	UnreachableFrom [][]byte `protobuf:"bytes,14,rep,name=unreachable_from,json=unreachableFrom,proto3" json:"unreachable_from,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The bookings that are overdue; absent if there are none.
+	BookingBacklog *BookingBacklog `protobuf:"bytes,15,opt,name=booking_backlog,json=bookingBacklog,proto3" json:"booking_backlog,omitempty"`
+	// The vouchers that it has given up booking since it started.
+	VouchersLost  uint64 `protobuf:"varint,16,opt,name=vouchers_lost,json=vouchersLost,proto3" json:"vouchers_lost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeHealth) Reset() {
@@ -696,6 +700,92 @@ func (x *NodeHealth) GetUnreachableFrom() [][]byte {
 	return nil
 }
 
+func (x *NodeHealth) GetBookingBacklog() *BookingBacklog {
+	if x != nil {
+		return x.BookingBacklog
+	}
+	return nil
+}
+
+func (x *NodeHealth) GetVouchersLost() uint64 {
+	if x != nil {
+		return x.VouchersLost
+	}
+	return 0
+}
+
+// BookingBacklog describes work that a node has served for vouchers, and that the log has not
+// accepted for ten seconds or more.
+type BookingBacklog struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of vouchers, and when the first of them expires, in milliseconds since 1970.
+	Vouchers uint32 `protobuf:"varint,1,opt,name=vouchers,proto3" json:"vouchers,omitempty"`
+	ExpiryMs int64  `protobuf:"varint,2,opt,name=expiry_ms,json=expiryMs,proto3" json:"expiry_ms,omitempty"`
+	// Why the log does not accept them, and what an operator can do.
+	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	Fix           string `protobuf:"bytes,4,opt,name=fix,proto3" json:"fix,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BookingBacklog) Reset() {
+	*x = BookingBacklog{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BookingBacklog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BookingBacklog) ProtoMessage() {}
+
+func (x *BookingBacklog) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BookingBacklog.ProtoReflect.Descriptor instead.
+func (*BookingBacklog) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *BookingBacklog) GetVouchers() uint32 {
+	if x != nil {
+		return x.Vouchers
+	}
+	return 0
+}
+
+func (x *BookingBacklog) GetExpiryMs() int64 {
+	if x != nil {
+		return x.ExpiryMs
+	}
+	return 0
+}
+
+func (x *BookingBacklog) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *BookingBacklog) GetFix() string {
+	if x != nil {
+		return x.Fix
+	}
+	return ""
+}
+
 // RefusedSeal is a seal for which a member refuses every question.
 type RefusedSeal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -709,7 +799,7 @@ type RefusedSeal struct {
 
 func (x *RefusedSeal) Reset() {
 	*x = RefusedSeal{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	mi := &file_cerberus_v1_node_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +811,7 @@ func (x *RefusedSeal) String() string {
 func (*RefusedSeal) ProtoMessage() {}
 
 func (x *RefusedSeal) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	mi := &file_cerberus_v1_node_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +824,7 @@ func (x *RefusedSeal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedSeal.ProtoReflect.Descriptor instead.
 func (*RefusedSeal) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{3}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RefusedSeal) GetDigest() []byte {
@@ -776,7 +866,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +878,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +891,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{4}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ClusterHealth) GetLogTimeMs() int64 {
@@ -884,7 +974,7 @@ type Stall struct {
 
 func (x *Stall) Reset() {
 	*x = Stall{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +986,7 @@ func (x *Stall) String() string {
 func (*Stall) ProtoMessage() {}
 
 func (x *Stall) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +999,7 @@ func (x *Stall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stall.ProtoReflect.Descriptor instead.
 func (*Stall) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Stall) GetRole() string {
@@ -959,7 +1049,7 @@ type Risk struct {
 
 func (x *Risk) Reset() {
 	*x = Risk{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +1061,7 @@ func (x *Risk) String() string {
 func (*Risk) ProtoMessage() {}
 
 func (x *Risk) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1074,7 @@ func (x *Risk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Risk.ProtoReflect.Descriptor instead.
 func (*Risk) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Risk) GetCheck() string {
@@ -1049,7 +1139,7 @@ type Unavailable struct {
 
 func (x *Unavailable) Reset() {
 	*x = Unavailable{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1151,7 @@ func (x *Unavailable) String() string {
 func (*Unavailable) ProtoMessage() {}
 
 func (x *Unavailable) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1164,7 @@ func (x *Unavailable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unavailable.ProtoReflect.Descriptor instead.
 func (*Unavailable) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Unavailable) GetKind() string {
@@ -1131,7 +1221,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1233,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1246,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Ban) GetNode() []byte {
@@ -1189,7 +1279,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1201,7 +1291,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1214,7 +1304,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Table) GetName() string {
@@ -1250,7 +1340,7 @@ type Setup struct {
 
 func (x *Setup) Reset() {
 	*x = Setup{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1352,7 @@ func (x *Setup) String() string {
 func (*Setup) ProtoMessage() {}
 
 func (x *Setup) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1365,7 @@ func (x *Setup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setup.ProtoReflect.Descriptor instead.
 func (*Setup) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Setup) GetDigest() []byte {
@@ -1324,7 +1414,7 @@ type AttestationCounts struct {
 
 func (x *AttestationCounts) Reset() {
 	*x = AttestationCounts{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1426,7 @@ func (x *AttestationCounts) String() string {
 func (*AttestationCounts) ProtoMessage() {}
 
 func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1439,7 @@ func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestationCounts.ProtoReflect.Descriptor instead.
 func (*AttestationCounts) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AttestationCounts) GetPending() uint64 {
@@ -1427,7 +1517,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1529,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1542,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetRoleRequest) GetAddress() []byte {
@@ -1484,7 +1574,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1496,7 +1586,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1509,7 +1599,7 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
 }
 
 type ListRolesRequest struct {
@@ -1520,7 +1610,7 @@ type ListRolesRequest struct {
 
 func (x *ListRolesRequest) Reset() {
 	*x = ListRolesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1622,7 @@ func (x *ListRolesRequest) String() string {
 func (*ListRolesRequest) ProtoMessage() {}
 
 func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1635,7 @@ func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesRequest.ProtoReflect.Descriptor instead.
 func (*ListRolesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
 }
 
 type Account struct {
@@ -1558,7 +1648,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1660,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1673,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Account) GetAddress() []byte {
@@ -1611,7 +1701,7 @@ type ListRolesResponse struct {
 
 func (x *ListRolesResponse) Reset() {
 	*x = ListRolesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1713,7 @@ func (x *ListRolesResponse) String() string {
 func (*ListRolesResponse) ProtoMessage() {}
 
 func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1726,7 @@ func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesResponse.ProtoReflect.Descriptor instead.
 func (*ListRolesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListRolesResponse) GetAccounts() []*Account {
@@ -1665,7 +1755,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1677,7 +1767,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1690,7 +1780,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListNodesRequest) GetSurvey() bool {
@@ -1750,7 +1840,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1852,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1865,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Node) GetAddress() []byte {
@@ -1943,7 +2033,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +2045,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2058,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -2001,7 +2091,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2103,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2116,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AddTokenRequest) GetSecretDigest() []byte {
@@ -2072,7 +2162,7 @@ type AddTokenResponse struct {
 
 func (x *AddTokenResponse) Reset() {
 	*x = AddTokenResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2174,7 @@ func (x *AddTokenResponse) String() string {
 func (*AddTokenResponse) ProtoMessage() {}
 
 func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2187,7 @@ func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenResponse.ProtoReflect.Descriptor instead.
 func (*AddTokenResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
 }
 
 type RemoveNodeRequest struct {
@@ -2111,7 +2201,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2213,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2226,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RemoveNodeRequest) GetAddress() []byte {
@@ -2161,7 +2251,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2173,7 +2263,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2276,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
 }
 
 type TransferLeadershipRequest struct {
@@ -2199,7 +2289,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2301,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2314,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TransferLeadershipRequest) GetAddress() []byte {
@@ -2242,7 +2332,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2254,7 +2344,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2267,7 +2357,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
 }
 
 type CreateBackupRequest struct {
@@ -2278,7 +2368,7 @@ type CreateBackupRequest struct {
 
 func (x *CreateBackupRequest) Reset() {
 	*x = CreateBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2380,7 @@ func (x *CreateBackupRequest) String() string {
 func (*CreateBackupRequest) ProtoMessage() {}
 
 func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2393,7 @@ func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupRequest.ProtoReflect.Descriptor instead.
 func (*CreateBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
 }
 
 type CreateBackupResponse struct {
@@ -2319,7 +2409,7 @@ type CreateBackupResponse struct {
 
 func (x *CreateBackupResponse) Reset() {
 	*x = CreateBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2421,7 @@ func (x *CreateBackupResponse) String() string {
 func (*CreateBackupResponse) ProtoMessage() {}
 
 func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2434,7 @@ func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupResponse.ProtoReflect.Descriptor instead.
 func (*CreateBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CreateBackupResponse) GetDigest() []byte {
@@ -2381,7 +2471,7 @@ type RestoreBackupRequest struct {
 
 func (x *RestoreBackupRequest) Reset() {
 	*x = RestoreBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2393,7 +2483,7 @@ func (x *RestoreBackupRequest) String() string {
 func (*RestoreBackupRequest) ProtoMessage() {}
 
 func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2406,7 +2496,7 @@ func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupRequest.ProtoReflect.Descriptor instead.
 func (*RestoreBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RestoreBackupRequest) GetDigest() []byte {
@@ -2431,7 +2521,7 @@ type RestoreBackupResponse struct {
 
 func (x *RestoreBackupResponse) Reset() {
 	*x = RestoreBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2443,7 +2533,7 @@ func (x *RestoreBackupResponse) String() string {
 func (*RestoreBackupResponse) ProtoMessage() {}
 
 func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2456,7 +2546,7 @@ func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupResponse.ProtoReflect.Descriptor instead.
 func (*RestoreBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
 }
 
 type RaiseLevelRequest struct {
@@ -2469,7 +2559,7 @@ type RaiseLevelRequest struct {
 
 func (x *RaiseLevelRequest) Reset() {
 	*x = RaiseLevelRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2571,7 @@ func (x *RaiseLevelRequest) String() string {
 func (*RaiseLevelRequest) ProtoMessage() {}
 
 func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2584,7 @@ func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelRequest.ProtoReflect.Descriptor instead.
 func (*RaiseLevelRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RaiseLevelRequest) GetLevel() uint32 {
@@ -2514,7 +2604,7 @@ type RaiseLevelResponse struct {
 
 func (x *RaiseLevelResponse) Reset() {
 	*x = RaiseLevelResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2616,7 @@ func (x *RaiseLevelResponse) String() string {
 func (*RaiseLevelResponse) ProtoMessage() {}
 
 func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2629,7 @@ func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelResponse.ProtoReflect.Descriptor instead.
 func (*RaiseLevelResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RaiseLevelResponse) GetLevel() uint32 {
@@ -2557,7 +2647,7 @@ type GetPolicyRequest struct {
 
 func (x *GetPolicyRequest) Reset() {
 	*x = GetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2659,7 @@ func (x *GetPolicyRequest) String() string {
 func (*GetPolicyRequest) ProtoMessage() {}
 
 func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2672,7 @@ func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
 }
 
 // The limits of the cluster that admins may change.
@@ -2614,7 +2704,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2626,7 +2716,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2639,7 +2729,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Policy) GetOpenToClients() bool {
@@ -2728,7 +2818,7 @@ type GetPolicyResponse struct {
 
 func (x *GetPolicyResponse) Reset() {
 	*x = GetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[34]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2830,7 @@ func (x *GetPolicyResponse) String() string {
 func (*GetPolicyResponse) ProtoMessage() {}
 
 func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[34]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2843,7 @@ func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{34}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetPolicyResponse) GetPolicy() *Policy {
@@ -2784,7 +2874,7 @@ type SetPolicyRequest struct {
 
 func (x *SetPolicyRequest) Reset() {
 	*x = SetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[35]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2796,7 +2886,7 @@ func (x *SetPolicyRequest) String() string {
 func (*SetPolicyRequest) ProtoMessage() {}
 
 func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[35]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2809,7 +2899,7 @@ func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{35}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SetPolicyRequest) GetOpenToClients() bool {
@@ -2899,7 +2989,7 @@ type SetPolicyResponse struct {
 
 func (x *SetPolicyResponse) Reset() {
 	*x = SetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[36]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2911,7 +3001,7 @@ func (x *SetPolicyResponse) String() string {
 func (*SetPolicyResponse) ProtoMessage() {}
 
 func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[36]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2924,7 +3014,7 @@ func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*SetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{36}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SetPolicyResponse) GetPolicy() *Policy {
@@ -2946,7 +3036,7 @@ type ListAuditRecordsRequest struct {
 
 func (x *ListAuditRecordsRequest) Reset() {
 	*x = ListAuditRecordsRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[37]
+	mi := &file_cerberus_v1_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2958,7 +3048,7 @@ func (x *ListAuditRecordsRequest) String() string {
 func (*ListAuditRecordsRequest) ProtoMessage() {}
 
 func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[37]
+	mi := &file_cerberus_v1_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2971,7 +3061,7 @@ func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{37}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListAuditRecordsRequest) GetAfter() uint64 {
@@ -3012,7 +3102,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[38]
+	mi := &file_cerberus_v1_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3114,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[38]
+	mi := &file_cerberus_v1_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3127,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{38}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AuditRecord) GetNumber() uint64 {
@@ -3099,7 +3189,7 @@ type AuditDetail struct {
 
 func (x *AuditDetail) Reset() {
 	*x = AuditDetail{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[39]
+	mi := &file_cerberus_v1_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3201,7 @@ func (x *AuditDetail) String() string {
 func (*AuditDetail) ProtoMessage() {}
 
 func (x *AuditDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[39]
+	mi := &file_cerberus_v1_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3214,7 @@ func (x *AuditDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditDetail.ProtoReflect.Descriptor instead.
 func (*AuditDetail) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{39}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AuditDetail) GetName() string {
@@ -3152,7 +3242,7 @@ type ListAuditRecordsResponse struct {
 
 func (x *ListAuditRecordsResponse) Reset() {
 	*x = ListAuditRecordsResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[40]
+	mi := &file_cerberus_v1_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3164,7 +3254,7 @@ func (x *ListAuditRecordsResponse) String() string {
 func (*ListAuditRecordsResponse) ProtoMessage() {}
 
 func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[40]
+	mi := &file_cerberus_v1_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3177,7 +3267,7 @@ func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{40}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListAuditRecordsResponse) GetRecords() []*AuditRecord {
@@ -3230,7 +3320,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
 	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
-	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xad\x05\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\x98\x06\n" +
 	"\n" +
 	"NodeHealth\x122\n" +
 	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
@@ -3247,7 +3337,14 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\rrefused_seals\x18\v \x03(\v2\x18.cerberus.v1.RefusedSealB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\frefusedSeals\x12<\n" +
 	"\x11unreachable_nodes\x18\f \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x10unreachableNodes\x124\n" +
 	"\rfailed_audits\x18\r \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\ffailedAudits\x12:\n" +
-	"\x10unreachable_from\x18\x0e \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x0funreachableFrom\"O\n" +
+	"\x10unreachable_from\x18\x0e \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x0funreachableFrom\x12D\n" +
+	"\x0fbooking_backlog\x18\x0f \x01(\v2\x1b.cerberus.v1.BookingBacklogR\x0ebookingBacklog\x12#\n" +
+	"\rvouchers_lost\x18\x10 \x01(\x04R\fvouchersLost\"\x85\x01\n" +
+	"\x0eBookingBacklog\x12\x1a\n" +
+	"\bvouchers\x18\x01 \x01(\rR\bvouchers\x12\x1b\n" +
+	"\texpiry_ms\x18\x02 \x01(\x03R\bexpiryMs\x12\x1e\n" +
+	"\x05cause\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x05cause\x12\x1a\n" +
+	"\x03fix\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x03fix\"O\n" +
 	"\vRefusedSeal\x12\x1f\n" +
 	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12\x1f\n" +
 	"\x06reason\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18(R\x06reason\"\xf3\x02\n" +
@@ -3491,7 +3588,7 @@ func file_cerberus_v1_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_v1_node_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_cerberus_v1_node_proto_goTypes = []any{
 	(Severity)(0),                      // 0: cerberus.v1.Severity
 	(SetupKind)(0),                     // 1: cerberus.v1.SetupKind
@@ -3500,100 +3597,102 @@ var file_cerberus_v1_node_proto_goTypes = []any{
 	(*GetStatusRequest)(nil),           // 4: cerberus.v1.GetStatusRequest
 	(*GetStatusResponse)(nil),          // 5: cerberus.v1.GetStatusResponse
 	(*NodeHealth)(nil),                 // 6: cerberus.v1.NodeHealth
-	(*RefusedSeal)(nil),                // 7: cerberus.v1.RefusedSeal
-	(*ClusterHealth)(nil),              // 8: cerberus.v1.ClusterHealth
-	(*Stall)(nil),                      // 9: cerberus.v1.Stall
-	(*Risk)(nil),                       // 10: cerberus.v1.Risk
-	(*Unavailable)(nil),                // 11: cerberus.v1.Unavailable
-	(*Ban)(nil),                        // 12: cerberus.v1.Ban
-	(*Table)(nil),                      // 13: cerberus.v1.Table
-	(*Setup)(nil),                      // 14: cerberus.v1.Setup
-	(*AttestationCounts)(nil),          // 15: cerberus.v1.AttestationCounts
-	(*SetRoleRequest)(nil),             // 16: cerberus.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),            // 17: cerberus.v1.SetRoleResponse
-	(*ListRolesRequest)(nil),           // 18: cerberus.v1.ListRolesRequest
-	(*Account)(nil),                    // 19: cerberus.v1.Account
-	(*ListRolesResponse)(nil),          // 20: cerberus.v1.ListRolesResponse
-	(*ListNodesRequest)(nil),           // 21: cerberus.v1.ListNodesRequest
-	(*Node)(nil),                       // 22: cerberus.v1.Node
-	(*ListNodesResponse)(nil),          // 23: cerberus.v1.ListNodesResponse
-	(*AddTokenRequest)(nil),            // 24: cerberus.v1.AddTokenRequest
-	(*AddTokenResponse)(nil),           // 25: cerberus.v1.AddTokenResponse
-	(*RemoveNodeRequest)(nil),          // 26: cerberus.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),         // 27: cerberus.v1.RemoveNodeResponse
-	(*TransferLeadershipRequest)(nil),  // 28: cerberus.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 29: cerberus.v1.TransferLeadershipResponse
-	(*CreateBackupRequest)(nil),        // 30: cerberus.v1.CreateBackupRequest
-	(*CreateBackupResponse)(nil),       // 31: cerberus.v1.CreateBackupResponse
-	(*RestoreBackupRequest)(nil),       // 32: cerberus.v1.RestoreBackupRequest
-	(*RestoreBackupResponse)(nil),      // 33: cerberus.v1.RestoreBackupResponse
-	(*RaiseLevelRequest)(nil),          // 34: cerberus.v1.RaiseLevelRequest
-	(*RaiseLevelResponse)(nil),         // 35: cerberus.v1.RaiseLevelResponse
-	(*GetPolicyRequest)(nil),           // 36: cerberus.v1.GetPolicyRequest
-	(*Policy)(nil),                     // 37: cerberus.v1.Policy
-	(*GetPolicyResponse)(nil),          // 38: cerberus.v1.GetPolicyResponse
-	(*SetPolicyRequest)(nil),           // 39: cerberus.v1.SetPolicyRequest
-	(*SetPolicyResponse)(nil),          // 40: cerberus.v1.SetPolicyResponse
-	(*ListAuditRecordsRequest)(nil),    // 41: cerberus.v1.ListAuditRecordsRequest
-	(*AuditRecord)(nil),                // 42: cerberus.v1.AuditRecord
-	(*AuditDetail)(nil),                // 43: cerberus.v1.AuditDetail
-	(*ListAuditRecordsResponse)(nil),   // 44: cerberus.v1.ListAuditRecordsResponse
+	(*BookingBacklog)(nil),             // 7: cerberus.v1.BookingBacklog
+	(*RefusedSeal)(nil),                // 8: cerberus.v1.RefusedSeal
+	(*ClusterHealth)(nil),              // 9: cerberus.v1.ClusterHealth
+	(*Stall)(nil),                      // 10: cerberus.v1.Stall
+	(*Risk)(nil),                       // 11: cerberus.v1.Risk
+	(*Unavailable)(nil),                // 12: cerberus.v1.Unavailable
+	(*Ban)(nil),                        // 13: cerberus.v1.Ban
+	(*Table)(nil),                      // 14: cerberus.v1.Table
+	(*Setup)(nil),                      // 15: cerberus.v1.Setup
+	(*AttestationCounts)(nil),          // 16: cerberus.v1.AttestationCounts
+	(*SetRoleRequest)(nil),             // 17: cerberus.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),            // 18: cerberus.v1.SetRoleResponse
+	(*ListRolesRequest)(nil),           // 19: cerberus.v1.ListRolesRequest
+	(*Account)(nil),                    // 20: cerberus.v1.Account
+	(*ListRolesResponse)(nil),          // 21: cerberus.v1.ListRolesResponse
+	(*ListNodesRequest)(nil),           // 22: cerberus.v1.ListNodesRequest
+	(*Node)(nil),                       // 23: cerberus.v1.Node
+	(*ListNodesResponse)(nil),          // 24: cerberus.v1.ListNodesResponse
+	(*AddTokenRequest)(nil),            // 25: cerberus.v1.AddTokenRequest
+	(*AddTokenResponse)(nil),           // 26: cerberus.v1.AddTokenResponse
+	(*RemoveNodeRequest)(nil),          // 27: cerberus.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),         // 28: cerberus.v1.RemoveNodeResponse
+	(*TransferLeadershipRequest)(nil),  // 29: cerberus.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 30: cerberus.v1.TransferLeadershipResponse
+	(*CreateBackupRequest)(nil),        // 31: cerberus.v1.CreateBackupRequest
+	(*CreateBackupResponse)(nil),       // 32: cerberus.v1.CreateBackupResponse
+	(*RestoreBackupRequest)(nil),       // 33: cerberus.v1.RestoreBackupRequest
+	(*RestoreBackupResponse)(nil),      // 34: cerberus.v1.RestoreBackupResponse
+	(*RaiseLevelRequest)(nil),          // 35: cerberus.v1.RaiseLevelRequest
+	(*RaiseLevelResponse)(nil),         // 36: cerberus.v1.RaiseLevelResponse
+	(*GetPolicyRequest)(nil),           // 37: cerberus.v1.GetPolicyRequest
+	(*Policy)(nil),                     // 38: cerberus.v1.Policy
+	(*GetPolicyResponse)(nil),          // 39: cerberus.v1.GetPolicyResponse
+	(*SetPolicyRequest)(nil),           // 40: cerberus.v1.SetPolicyRequest
+	(*SetPolicyResponse)(nil),          // 41: cerberus.v1.SetPolicyResponse
+	(*ListAuditRecordsRequest)(nil),    // 42: cerberus.v1.ListAuditRecordsRequest
+	(*AuditRecord)(nil),                // 43: cerberus.v1.AuditRecord
+	(*AuditDetail)(nil),                // 44: cerberus.v1.AuditDetail
+	(*ListAuditRecordsResponse)(nil),   // 45: cerberus.v1.ListAuditRecordsResponse
 }
 var file_cerberus_v1_node_proto_depIdxs = []int32{
-	14, // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
-	15, // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
-	13, // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
+	15, // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
+	16, // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
+	14, // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
 	6,  // 3: cerberus.v1.GetStatusResponse.health:type_name -> cerberus.v1.NodeHealth
-	7,  // 4: cerberus.v1.NodeHealth.refused_seals:type_name -> cerberus.v1.RefusedSeal
-	11, // 5: cerberus.v1.ClusterHealth.unavailable:type_name -> cerberus.v1.Unavailable
-	12, // 6: cerberus.v1.ClusterHealth.bans:type_name -> cerberus.v1.Ban
-	10, // 7: cerberus.v1.ClusterHealth.risks:type_name -> cerberus.v1.Risk
-	9,  // 8: cerberus.v1.ClusterHealth.stalls:type_name -> cerberus.v1.Stall
-	0,  // 9: cerberus.v1.Risk.severity:type_name -> cerberus.v1.Severity
-	1,  // 10: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
-	2,  // 11: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
-	2,  // 12: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
-	19, // 13: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
-	26, // 14: cerberus.v1.ListNodesRequest.after_removal:type_name -> cerberus.v1.RemoveNodeRequest
-	3,  // 15: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
-	6,  // 16: cerberus.v1.Node.health:type_name -> cerberus.v1.NodeHealth
-	22, // 17: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
-	8,  // 18: cerberus.v1.ListNodesResponse.health:type_name -> cerberus.v1.ClusterHealth
-	37, // 19: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	37, // 20: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	43, // 21: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
-	42, // 22: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
-	4,  // 23: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
-	16, // 24: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
-	18, // 25: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
-	21, // 26: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
-	24, // 27: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
-	26, // 28: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
-	28, // 29: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
-	30, // 30: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
-	32, // 31: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
-	34, // 32: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
-	36, // 33: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
-	39, // 34: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
-	41, // 35: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
-	5,  // 36: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
-	17, // 37: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
-	20, // 38: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
-	23, // 39: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
-	25, // 40: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
-	27, // 41: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
-	29, // 42: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
-	31, // 43: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
-	33, // 44: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
-	35, // 45: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
-	38, // 46: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
-	40, // 47: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
-	44, // 48: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
-	36, // [36:49] is the sub-list for method output_type
-	23, // [23:36] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	8,  // 4: cerberus.v1.NodeHealth.refused_seals:type_name -> cerberus.v1.RefusedSeal
+	7,  // 5: cerberus.v1.NodeHealth.booking_backlog:type_name -> cerberus.v1.BookingBacklog
+	12, // 6: cerberus.v1.ClusterHealth.unavailable:type_name -> cerberus.v1.Unavailable
+	13, // 7: cerberus.v1.ClusterHealth.bans:type_name -> cerberus.v1.Ban
+	11, // 8: cerberus.v1.ClusterHealth.risks:type_name -> cerberus.v1.Risk
+	10, // 9: cerberus.v1.ClusterHealth.stalls:type_name -> cerberus.v1.Stall
+	0,  // 10: cerberus.v1.Risk.severity:type_name -> cerberus.v1.Severity
+	1,  // 11: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
+	2,  // 12: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
+	2,  // 13: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
+	20, // 14: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
+	27, // 15: cerberus.v1.ListNodesRequest.after_removal:type_name -> cerberus.v1.RemoveNodeRequest
+	3,  // 16: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
+	6,  // 17: cerberus.v1.Node.health:type_name -> cerberus.v1.NodeHealth
+	23, // 18: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
+	9,  // 19: cerberus.v1.ListNodesResponse.health:type_name -> cerberus.v1.ClusterHealth
+	38, // 20: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	38, // 21: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	44, // 22: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
+	43, // 23: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
+	4,  // 24: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
+	17, // 25: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
+	19, // 26: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
+	22, // 27: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
+	25, // 28: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
+	27, // 29: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
+	29, // 30: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
+	31, // 31: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
+	33, // 32: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
+	35, // 33: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
+	37, // 34: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
+	40, // 35: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
+	42, // 36: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
+	5,  // 37: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
+	18, // 38: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
+	21, // 39: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
+	24, // 40: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
+	26, // 41: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
+	28, // 42: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
+	30, // 43: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
+	32, // 44: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
+	34, // 45: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
+	36, // 46: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
+	39, // 47: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
+	41, // 48: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
+	45, // 49: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
+	37, // [37:50] is the sub-list for method output_type
+	24, // [24:37] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_node_proto_init() }
@@ -3601,14 +3700,14 @@ func file_cerberus_v1_node_proto_init() {
 	if File_cerberus_v1_node_proto != nil {
 		return
 	}
-	file_cerberus_v1_node_proto_msgTypes[35].OneofWrappers = []any{}
+	file_cerberus_v1_node_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_node_proto_rawDesc), len(file_cerberus_v1_node_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
