@@ -76,7 +76,8 @@ func (c memberCluster) Records() (records [][]byte) {
 func (c memberCluster) Envelope(
 	ctx context.Context, digest abi.Digest, limit int64,
 ) ([]byte, error) {
-	data, err := c.replicas.ReadAll(ctx, digest, limit, holdings.Run)
+	// Each sale brings a new envelope, without which a member that is low on disk would stop serving.
+	data, err := c.replicas.ReadAllEvenIfFull(ctx, digest, limit, holdings.Run)
 	if errors.Is(err, replica.ErrUnavailable) {
 		return nil, &api.Error{
 			Reason:  api.HoldersAway,
