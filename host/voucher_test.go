@@ -63,6 +63,20 @@ func firstVoucher(
 	}}
 }
 
+// vouchersAt returns a client of one node's VoucherService.
+func vouchersAt(
+	t *testing.T, c *hosttest.Cluster, node int, key *identity.Key,
+) cerberusv1connect.VoucherServiceClient {
+	t.Helper()
+	base := &http.Transport{DialContext: c.Connect}
+	t.Cleanup(base.CloseIdleConnections)
+
+	signer := identity.NewTransport(base, key, time.Now, rand.Reader)
+	signer.SetCluster(statusOf(t, c.Node(node)).GetClusterId())
+	return cerberusv1connect.NewVoucherServiceClient(&http.Client{Transport: signer},
+		"http://"+c.Endpoint(node))
+}
+
 // TestVouchersAtAFollower checks that a follower redeems its sessions although the leader fails,
 // and when it stops.
 func TestVouchersAtAFollower(t *testing.T) {
@@ -76,12 +90,7 @@ func TestVouchersAtAFollower(t *testing.T) {
 	c.Await("the founders' level", func() bool { return statusOf(t, c.Node(leader)).GetLevel() >= 5 })
 	module, n := pricedLanguage(t, c.Node(leader), key.Address()), c.Node(follower)
 	cluster := statusOf(t, n).GetClusterId()
-	base := &http.Transport{DialContext: c.Connect}
-	t.Cleanup(base.CloseIdleConnections)
-	signer := identity.NewTransport(base, key, time.Now, rand.Reader)
-	signer.SetCluster(cluster)
-	vouchers := cerberusv1connect.NewVoucherServiceClient(&http.Client{Transport: signer},
-		"http://"+c.Endpoint(follower))
+	vouchers := vouchersAt(t, c, follower, key)
 	serve := func(work uint64) []byte {
 		t.Helper()
 		paid, err := vouchers.Pay(ctx, firstVoucher(cluster, key, n.Address(), module))

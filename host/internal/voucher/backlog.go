@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// OverdueAfter is how long a redemption may take before it is reported. That outlasts an election.
-	OverdueAfter = 10 * time.Second
+	// overdueAfter is how long a redemption may take before it is reported. That outlasts an election.
+	overdueAfter = 10 * time.Second
 	// warningInterval is the time between two warnings of overdue redemptions.
 	warningInterval = time.Minute
 )
@@ -53,7 +53,7 @@ func (b *Book) Backlog() *cerberusv1.BookingBacklog {
 	var oldest *proposal
 	expiries := make(map[sessionID]int64)
 	for p := range b.proposals {
-		if now.Sub(p.began) < OverdueAfter {
+		if now.Sub(p.began) < overdueAfter {
 			continue
 		}
 

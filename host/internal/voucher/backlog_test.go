@@ -33,7 +33,7 @@ func TestOverdueBookingsAreReported(t *testing.T) {
 			w.refuseFor(100*time.Second, refusal)
 			w.want(s.close(unit), "")
 
-			wait(OverdueAfter - time.Second)
+			wait(overdueAfter - time.Second)
 			if got := w.book.Backlog(); got != nil || log.Len() > 0 {
 				t.Errorf("an election is reported: %v %s", got, &log)
 			}
@@ -64,7 +64,7 @@ func TestExpiredBookingIsCounted(t *testing.T) {
 		w.refuseFor(2*validityMax, raftstore.ErrDiskFull)
 		w.want(s.close(unit), "")
 
-		wait(OverdueAfter)
+		wait(overdueAfter)
 		wait(time.Until(time.UnixMilli(w.book.Backlog().GetExpiryMs())) - time.Second)
 		if w.book.Lost() != 0 {
 			t.Error("the voucher is lost before the stated expiry")
