@@ -60,6 +60,7 @@ func requestLimits() []limit {
 		{"duration of one handshake", port.HandshakeTimeoutDefault},
 		{"open connections from non-members", port.ConnectionsMaxDefault},
 		{"unary calls in flight", api.RequestsMaxDefault},
+		{"further ones at a member of seals, for buyers that have few", api.RequestsMaxDefault / 2},
 		{"streams in flight", api.WatchesMaxDefault},
 		{"expiry of a signature, ahead of the node's clock", identity.ExpiryAheadMax},
 		{"one blob", bytesOf(blob.BytesMax)},

@@ -32,7 +32,7 @@ func sealLimits() []limit {
 		{"wait of a call for that memory", member.ReserveTimeout},
 		{"idle time of a garbled answer before its first part", member.FirstPartTimeout},
 		{"the same between its parts", member.NextPartTimeout},
-		{"either, for an online call while other calls wait for memory", member.ContendedTimeout},
+		{"either, for an online call while other calls wait for its memory", member.ContendedTimeout},
 		{"idle time of a lasting payment session", voucher.IdleTimeout},
 		{"idle time of a session whose payer needs its credit or its place", voucher.ReclaimAfter},
 		{"the same among tables, before the session's first call", voucher.UploadTimeout},

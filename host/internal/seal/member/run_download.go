@@ -15,8 +15,8 @@ const (
 	FirstPartTimeout = 15 * time.Second
 	// NextPartTimeout is how long it waits after a part, which a proxy may still be passing on.
 	NextPartTimeout = 2 * time.Minute
-	// ContendedTimeout replaces both for an online call while other calls wait for memory. Its client
-	// polls every second unless it has died or moved to another member.
+	// ContendedTimeout replaces both for an online call while other calls wait for its memory. Its
+	// client polls every second unless it has died or moved to another member.
 	ContendedTimeout = 5 * time.Second
 	// responsesPerPart times the number of parts bounds the responses of a download.
 	responsesPerPart = 2
