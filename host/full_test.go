@@ -70,7 +70,9 @@ func TestBookingsWaitForAVoterWithRoom(t *testing.T) {
 	var eighths [3]atomic.Int64 // of the floor are free
 	c := hosttest.StartCluster(t, time.Now, len(eighths), func(i int, o *host.Options) {
 		eighths[i].Store(100)
-		o.FreeBytes = func() (int64, error) { return o.Config.DiskFloorBytes / 8 * eighths[i].Load(), nil }
+		o.FreeBytes = func() (int64, error) {
+			return o.Config.DiskFloorBytes / 8 * eighths[i].Load(), nil
+		}
 	})
 	ctx, key, leader := t.Context(), hosttest.Key(t), c.Leader(0)
 	member, heir := c.Others(leader)[0], c.Others(leader)[1]
@@ -78,7 +80,8 @@ func TestBookingsWaitForAVoterWithRoom(t *testing.T) {
 
 	n, vouchers := c.Node(member), vouchersAt(t, c, member, key)
 	module := pricedLanguage(t, c.Node(leader), key.Address())
-	paid, err := vouchers.Pay(ctx, firstVoucher(statusOf(t, n).GetClusterId(), key, n.Address(), module))
+	cluster := statusOf(t, n).GetClusterId()
+	paid, err := vouchers.Pay(ctx, firstVoucher(cluster, key, n.Address(), module))
 	if err == nil {
 		err = n.Spend(ctx, paid.GetToken(), 1<<32)
 	}
@@ -97,7 +100,9 @@ func TestBookingsWaitForAVoterWithRoom(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	backlog := func() *cerberusv1.BookingBacklog { return statusOf(t, n).GetHealth().GetBookingBacklog() }
+	backlog := func() *cerberusv1.BookingBacklog {
+		return statusOf(t, n).GetHealth().GetBookingBacklog()
+	}
 	c.Await("the member reports the disk", func() bool {
 		return strings.Contains(backlog().GetCause(), "disk")
 	})

@@ -123,7 +123,7 @@ func (cfg Config) withLanguage(
 	service := languageService{caller: callers(cfg.Caller).located, backend: cfg.Language}
 	mux.Handle(cerberusv1connect.NewLanguageServiceHandler(service, options))
 	talk := cfg.talkHandler(limits)
-	seats := newSeats(orDefault(cfg.WatchesMax, WatchesMaxDefault), 0)
+	seats := newSeats(orDefault(cfg.WatchesMax, WatchesMaxDefault))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if isTalk(r) {
 			cfg.seat(seats, talk, w, r)

@@ -45,10 +45,9 @@ type seat struct {
 
 type seatKey struct{}
 
-func newSeats(size, reserve int) *seats {
-	return &seats{
-		size: size, reserve: reserve, buyers: make(map[abi.Address]int), hosts: make(map[string]int),
-	}
+// newSeats returns seats without a reserve.
+func newSeats(size int) *seats {
+	return &seats{size: size, buyers: make(map[abi.Address]int), hosts: make(map[string]int)}
 }
 
 // take returns a seat for a request from a host, or nil.

@@ -56,13 +56,13 @@ func NewServer(h http.Handler, now func() time.Time) *http.Server {
 
 // guard refuses what is too much at once, before anything reads it.
 func (cfg Config) guard(next http.Handler) http.Handler {
-	unary := newSeats(orDefault(cfg.RequestsMax, RequestsMaxDefault), 0)
+	unary := newSeats(orDefault(cfg.RequestsMax, RequestsMaxDefault))
 	if cfg.BuyerOf != nil {
 		unary.reserve = unary.size / reserveShare
 	}
 
-	watches := newSeats(orDefault(cfg.WatchesMax, WatchesMaxDefault), 0)
-	polls := newSeats(PollsMax, 0)
+	watches := newSeats(orDefault(cfg.WatchesMax, WatchesMaxDefault))
+	polls := newSeats(PollsMax)
 	limited := http.MaxBytesHandler(next, bodyBytesMax)
 	small := http.MaxBytesHandler(next, pollBytesMax)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -118,8 +118,10 @@ func TestHeirNeedsLinksToAMajority(t *testing.T) {
 func TestLeadDoesNotFlap(t *testing.T) {
 	r := newDiskRig(t)
 	r.step(9000, beatWith(9000))
-	if r.step(80) != 0 || r.step(80) != 0 {
-		t.Error("a heartbeat from before the disk filled up has moved the lead")
+	for range 2 {
+		if r.step(80) != 0 {
+			t.Error("a heartbeat from before the disk filled up has moved the lead")
+		}
 	}
 
 	// The lead comes back at once, or the transfer fails.
