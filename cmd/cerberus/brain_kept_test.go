@@ -129,6 +129,17 @@ func TestKeptVersion(t *testing.T) {
 		"warning: version 2.0.0 .* is withdrawn")
 	r.follow(warning, "To undo", "./2.0.0.wasm")
 	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
+
+	// So does that of a retirement, for one version or for all.
+	warning = r.tells(exitOK, "brain retire mood@1.0.0", "warning: version 1.0.0 .* is retired")
+	r.follow(warning, "To undo", "./1.0.0.wasm")
+	r.follow(warning, "and then", "")
+	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
+
+	warning = r.tells(exitOK, "brain retire mood", "all its clients.* 1.0.0 .*then of version 2.0.0")
+	r.follow(warning, "To undo", "./1.0.0.wasm")
+	r.follow(warning, "To undo", "./2.0.0.wasm")
+	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
 }
 
 // A kept version answers after a start from a snapshot. In a cluster that is made from a backup,

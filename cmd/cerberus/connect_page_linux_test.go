@@ -111,15 +111,6 @@ func quickStart(t *testing.T) *strings.Replacer {
 		"cerberus serve", "cerberus serve --allow-development-setup")
 }
 
-func needPrograms(t *testing.T, programs ...string) {
-	t.Helper()
-	for _, program := range programs {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("the page needs %s", program)
-		}
-	}
-}
-
 // A pageReader runs the commands of the guide, as if in one terminal.
 type pageReader struct {
 	t    *testing.T

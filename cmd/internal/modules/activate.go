@@ -67,14 +67,13 @@ func versionsIn(b *cerberusv1.Brain, state cerberusv1.ModuleState) []*cerberusv1
 // withdrawalWarning names the command that brings a withdrawn version back. That is a registration,
 // because the cluster removes the version as soon as its tasks have ended.
 func withdrawalWarning(id abi.BrainID, v *cerberusv1.ModuleVersion, clusterLevel uint32) string {
-	undo := fmt.Sprintf("cerberus brain register FILE --brain %d --activate", id)
+	canKeep := clusterLevel >= level.KeptVersions && v.GetParams() != abi.ParamsMasked
 	hint := ""
-	if clusterLevel >= level.KeptVersions && v.GetParams() != abi.ParamsMasked {
-		undo += " --keep-previous"
+	if canKeep {
 		hint = ". An update with --keep-previous stops no client"
 	}
 	return fmt.Sprintf("warning: %s is withdrawn, which stops the clients that pinned it. To undo "+
-		"this, run `%s` with its module as FILE%s", versionText(v), undo, hint)
+		"this, run `%s` with its module as FILE%s", versionText(v), registerCommand(id, canKeep), hint)
 }
 
 // adviseRetirement completes the refusal to keep one more version with the command that retires the

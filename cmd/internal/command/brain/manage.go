@@ -116,20 +116,33 @@ func newRetire(env *cli.Env) *cobra.Command {
 			}
 
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				if !single {
-					return conn.Retire(ctx, id)
-				}
-
-				found, err := modules.FindVersion(ctx, conn.Client, id, version)
+				warning, err := retire(ctx, conn, id, version, single)
 				if err != nil {
 					return err
 				}
-				return conn.RetireVersion(ctx, id, found.Module)
+
+				conn.Progress.Done()
+				return env.NoticeLine(warning)
 			})(c, nil)
 		},
 	}
 	env.AddWait(c)
 	return c
+}
+
+// retire retires a single version or a whole Brain, and returns the warning about its clients.
+func retire(
+	ctx context.Context, conn *cli.Conn, id abi.BrainID, version string, single bool,
+) (string, error) {
+	if !single {
+		return modules.Retire(ctx, conn.Client, id)
+	}
+
+	found, err := modules.FindVersion(ctx, conn.Client, id, version)
+	if err != nil {
+		return "", err
+	}
+	return modules.RetireVersion(ctx, conn.Client, id, found.Module)
 }
 
 const quorumLong = `Quorum sets how many validators must agree on a proof of BRAIN, a name or a

@@ -138,5 +138,10 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[0], err)
 	}
-	return verifyBundle(c.Context(), f.Env, pack, sources, f.explain)
+
+	err = verifyBundle(c.Context(), f.Env, pack, sources, f.explain)
+	if mistake := savingMistake(data); err != nil && mistake != "" {
+		return fmt.Errorf("%w; %s", err, mistake)
+	}
+	return err
 }

@@ -119,3 +119,21 @@ func argumentsText(args map[string]string) string {
 	}
 	return strings.Join(parts, ", ")
 }
+
+// savingMistake explains a file that was meant to be the bundle in a JSON reply of GetProof. It
+// returns "" for any other file.
+func savingMistake(data []byte) string {
+	// The name of a pack's first entry is "bundle". jq prints null for an absent field.
+	const packInBase64, decodedNull = "YnVuZGxl", "\x9e\xe9\x65"
+
+	start := string(data[:min(len(data), 256)])
+	switch {
+	case start == "" || start == decodedNull:
+		return "the file has no content; if it is from GetProof, read the error in that reply"
+	case strings.HasPrefix(start, packInBase64):
+		return "the file is in base64; decode it with `base64 -d`"
+	case strings.HasPrefix(start, "{") && strings.Contains(start, packInBase64):
+		return "the file is a reply of GetProof; extract the bundle with `jq -r .bundle | base64 -d`"
+	}
+	return ""
+}

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"encoding/base64"
 	"strings"
 	"testing"
 
@@ -17,5 +18,26 @@ func TestErrorLines(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}
+	}
+}
+
+func TestSavingMistakes(t *testing.T) {
+	pack := "bundle" + strings.Repeat("\x00", 506)
+	encoded := base64.StdEncoding.EncodeToString([]byte(pack))
+	null, _ := base64.StdEncoding.DecodeString("null")
+
+	for file, want := range map[string]string{
+		"":           "read the error",
+		string(null): "read the error",
+		encoded:      "decode it",
+		`{"task":"` + strings.Repeat("a", 64) + `", "bundle":"` + encoded + `"}`: "extract the bundle",
+	} {
+		if got := savingMistake([]byte(file)); !strings.Contains(got, want) {
+			t.Errorf("%.20q: got %q, want %q", file, got, want)
+		}
+	}
+
+	if got := savingMistake([]byte(pack)); got != "" {
+		t.Errorf("a pack has the mistake %q", got)
 	}
 }

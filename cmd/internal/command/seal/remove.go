@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 )
 
 const removeLong = `Remove takes a seal out of service and frees its name and number. Only its author
@@ -34,7 +35,7 @@ func newRemove(env *cli.Env) *cobra.Command {
 				})(c, args)
 			}
 			return withSealLock(env, func(ctx context.Context, conn *cli.Conn, args []string) error {
-				return removeSeal(ctx, env, conn, args[0])
+				return removeSeal(ctx, c, env, conn, args[0])
 			})(c, args)
 		},
 	}
@@ -44,14 +45,19 @@ func newRemove(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func removeSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, name string) error {
-	unconfirmed, err := conn.RemoveSeal(ctx, name)
+func removeSeal(
+	ctx context.Context, c *cobra.Command, env *cli.Env, conn *cli.Conn, name string,
+) error {
+	removal, err := seller.Remove(ctx, conn.Client, name)
 	if err != nil {
 		return err
 	}
 
 	conn.Progress.Done()
-	return printRemovedSeal(env, name, unconfirmed)
+	if removal.Withdrawal != nil {
+		warnOfRemoval(c, env, removal)
+	}
+	return printRemovedSeal(env, name, removal.Unconfirmed)
 }
 
 // printRemovedSeal prints the removal, and the members that know of it only through the log.

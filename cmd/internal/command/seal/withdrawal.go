@@ -18,6 +18,35 @@ import (
 func warnOfWithdrawal(c *cobra.Command, env *cli.Env, p seller.Published) {
 	w := p.Replaced.Withdrawal
 
+	var flags []string
+	if w.Price != cmp.Or(p.Status.Price, "0") {
+		flags = append(flags, "--price", w.Price)
+	}
+
+	fmt.Fprintf(env.Err, "warning: version %s of %s is withdrawn, although %s had quota left; their "+
+		"calls now fail, which --keep-previous avoids. To undo this, %s\n",
+		display.Plain(cmp.Or(p.Replaced.Version, "unknown")), w.Seal, losersText(w),
+		republishText(c, env, w, flags))
+}
+
+// warnOfRemoval is like warnOfWithdrawal for a removed seal, whose members and quotas are gone too.
+func warnOfRemoval(c *cobra.Command, env *cli.Env, r seller.Removal) {
+	w := r.Withdrawal
+
+	var flags []string
+	if w.Price != "0" {
+		flags = append(flags, "--price", w.Price)
+	}
+	for _, member := range r.Members {
+		flags = append(flags, "--member", member.String())
+	}
+
+	fmt.Fprintf(env.Err, "warning: %s is removed, although %s had quota left; their calls now fail. "+
+		"To undo this, add their quotas with --allow, and %s\n", w.Seal, losersText(w),
+		republishText(c, env, w, flags))
+}
+
+func losersText(w *seller.Withdrawal) string {
 	var losers []string
 	if w.Buyers > 0 {
 		losers = append(losers, display.Counted(w.Buyers, "buyer"))
@@ -25,16 +54,18 @@ func warnOfWithdrawal(c *cobra.Command, env *cli.Env, p seller.Published) {
 	if w.Pool {
 		losers = append(losers, "the pool")
 	}
+	return strings.Join(losers, " and ")
+}
 
-	file, undo := "FILE", "To undo this, run the following with that version's module"
+// republishText tells the user to publish a withdrawn version again, with some flags. The command
+// stands on a line of its own.
+func republishText(c *cobra.Command, env *cli.Env, w *seller.Withdrawal, flags []string) string {
+	file, verb := "FILE", "run the following with that version's module"
 	if w.File != "" {
-		file, undo = filepath.Join(env.Home, filepath.FromSlash(w.File)), "To undo this, run"
+		file, verb = filepath.Join(env.Home, filepath.FromSlash(w.File)), "run"
 	}
 
-	words := []string{"cerberus", "seal", "publish", file, "--name", w.Seal}
-	if w.Price != cmp.Or(p.Status.Price, "0") {
-		words = append(words, "--price", w.Price)
-	}
+	words := append([]string{"cerberus", "seal", "publish", file, "--name", w.Seal}, flags...)
 	for _, name := range []string{"node", "home", "identity"} {
 		if flag := c.Flag(name); flag.Changed {
 			words = append(words, "--"+name+"="+flag.Value.String())
@@ -43,9 +74,5 @@ func warnOfWithdrawal(c *cobra.Command, env *cli.Env, p seller.Published) {
 	for i, word := range words {
 		words[i] = display.ShellQuote(word)
 	}
-
-	fmt.Fprintf(env.Err, "warning: version %s of %s is withdrawn, although %s had quota left; their "+
-		"calls now fail, which --keep-previous avoids. %s:\n  %s\n",
-		display.Plain(cmp.Or(p.Replaced.Version, "unknown")), w.Seal, strings.Join(losers, " and "),
-		undo, strings.Join(words, " "))
+	return verb + ":\n  " + strings.Join(words, " ")
 }

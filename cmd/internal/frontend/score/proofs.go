@@ -60,8 +60,9 @@ func (p proofs) bundleOf(token, apiKey string) (abi.Digest, error) {
 		raw, _ = base64.RawURLEncoding.DecodeString(token) // An invalid one is too short.
 	}
 	if len(raw) != tokenBytes {
-		return abi.Digest{}, invalidf("proof_token must be the proofToken of a result, not its task; " +
-			"results have one if Score was called on a server with --proofs")
+		return abi.Digest{}, invalidf("proof_token must be the proofToken of a result, which has %d "+
+			"characters; results have one if Score was called on a server with --proofs",
+			base64.RawURLEncoding.EncodedLen(tokenBytes))
 	}
 
 	bundle := abi.Digest(raw[:abi.DigestBytes])

@@ -3,6 +3,7 @@ package seller
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -10,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// A Withdrawal describes a replaced version that buyers could still have used.
+// A Withdrawal describes a replaced or removed version that buyers could still have used.
 type Withdrawal struct {
 	// Seal is the name that offered the version, and Price its price there, which can be "0".
 	Seal, Price string
@@ -20,6 +21,38 @@ type Withdrawal struct {
 	Pool   bool
 	// File is the archived module, relative to the home. It is empty if the home lacks the version.
 	File string
+}
+
+// A Removal is the outcome of [Remove].
+type Removal struct {
+	// Unconfirmed is the result of [client.Client.RemoveSeal].
+	Unconfirmed []abi.Address
+	// Withdrawal is nil unless buyers have lost a model that they could still use. Members are then
+	// those of the removed seal.
+	Withdrawal *Withdrawal
+	Members    []abi.Address
+}
+
+// Remove removes a seal, and finds what its buyers lose.
+func Remove(ctx context.Context, c *client.Client, name string) (Removal, error) {
+	var r Removal
+	var removed *client.Seal
+
+	seals, _ := c.Seals(ctx) // They only decide a warning.
+	for _, s := range seals {
+		if s.Kind == client.SealBrain && (s.Name == name || fmt.Sprint(s.Brain) == name) {
+			removed = s
+			r.Withdrawal = findWithdrawal(ctx, c, s, seals)
+		}
+	}
+
+	var err error
+	r.Unconfirmed, err = c.RemoveSeal(ctx, name)
+	if err == nil && r.Withdrawal != nil {
+		r.Withdrawal.File = archivedFile(c, removed.Subject)
+		r.Members = removed.Members
+	}
+	return r, err
 }
 
 // findWithdrawal returns what buyers lose if a seal is replaced, or nil if they lose nothing. They
