@@ -66,10 +66,12 @@ func (b *Book) Backlog() *cerberusv1.BookingBacklog {
 		return nil
 	}
 
-	// The sessions of an earlier process are redeemed one at a time, so the others wait as well.
+	// The sessions of an earlier process are redeemed one at a time, so the others wait as well,
+	// unless they are booked or have expired.
 	for id, redemption := range b.recovered {
-		if cmd, _, err := parseRedemption(redemption); redemption != nil && err == nil {
-			expiries[id] = cmd.GetRequest().GetExpiryMs()
+		cmd, _, _ := parseRedemption(redemption) // Restore has parsed it before.
+		if expiryMS := cmd.GetRequest().GetExpiryMs(); expiryMS > now.UnixMilli() {
+			expiries[id] = expiryMS
 		}
 	}
 

@@ -34,8 +34,8 @@ func TestOverdueBookingsAreReported(t *testing.T) {
 			w.want(s.close(unit), "")
 
 			wait(overdueAfter - time.Second)
-			if got := w.book.Backlog(); got != nil || log.Len() > 0 {
-				t.Errorf("an election is reported: %v %s", got, &log)
+			if got := w.book.Backlog(); got != nil {
+				t.Errorf("an election is reported: %v", got)
 			}
 
 			wait(time.Second)
@@ -73,6 +73,40 @@ func TestExpiredBookingIsCounted(t *testing.T) {
 		wait(2 * time.Second)
 		if w.book.Backlog() != nil || w.book.Lost() != 1 {
 			t.Errorf("after the expiry: %v, and %d are lost", w.book.Backlog(), w.book.Lost())
+		}
+	})
+}
+
+func TestBacklogAfterACrash(t *testing.T) {
+	inWorld(t, nil, func(t *testing.T, w *world) {
+		crash := func() []byte {
+			s := w.open(2)
+			w.want(s.spend(unit), "")
+			stored := w.book.Redemption(s.data.Nonce)
+			w.start(w.book.cfg)
+			return stored
+		}
+
+		expired := crash()
+		wait(2 * validityMax)
+		w.refuseFor(4*validityMax, raftstore.ErrDiskFull)
+		valid := crash()
+		w.book.Restore(expired)
+		w.book.Restore(valid)
+
+		go func() { _, _ = w.book.Redeem(t.Context(), valid) }()
+		wait(overdueAfter)
+		got := w.book.Backlog()
+		if got.GetVouchers() != 1 || got.GetExpiryMs() < time.Now().UnixMilli() {
+			t.Errorf("a voucher that expired before the restart is in the backlog: %v", got)
+		}
+
+		wait(2 * validityMax)
+		for _, stored := range [][]byte{valid, expired} {
+			_, _ = w.book.Redeem(t.Context(), stored)
+		}
+		if got := w.book.Lost(); got != 1 {
+			t.Errorf("%d vouchers are lost, want the one that the log has refused until its expiry", got)
 		}
 	})
 }

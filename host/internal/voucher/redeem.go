@@ -238,11 +238,18 @@ func (b *Book) Redeem(ctx context.Context, redemption []byte) (uint64, error) {
 	// The argument may be from an earlier call of the session, and would void the later ones.
 	cmd, _, _ = parseRedemption(restored) // Restore has parsed it before.
 	receipt, err := b.submit(ctx, cmd)
-	if err == nil || errors.Is(err, ErrExpired) {
-		b.mu.Lock()
-		b.recovered[id] = nil
-		b.mu.Unlock()
+	if err != nil && b.timeLeft(cmd) > 0 {
+		return receipt, err
 	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	// A voucher that was never offered to the log may have been booked by the earlier process.
+	if err != nil && !errors.Is(err, ErrExpired) && b.recovered[id] != nil {
+		b.lost++
+	}
+	b.recovered[id] = nil
 	return receipt, err
 }
 
