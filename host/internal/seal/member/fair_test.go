@@ -343,3 +343,26 @@ func TestUnreadAnswersEvictTheirOwn(t *testing.T) {
 		table.close()
 	}
 }
+
+// Signatures take no memory, but they fill the places of the table.
+func TestUnreadSignaturesEvictTheirOwn(t *testing.T) {
+	table := newRunTable(1 << 20)
+	defer table.close()
+
+	store := func(r *run, size int) {
+		table.start(r, func(context.Context) (outcome, error) {
+			return outcome{answer: make([]byte, size)}, nil
+		})
+		<-r.done
+	}
+
+	waiting := &run{id: abi.Digest{1}, account: bob(), buyer: bob()}
+	store(waiting, 2*answersMax)
+	for i := range answersMax {
+		store(&run{id: abi.Digest{2, byte(i), byte(i >> 8)}, account: poolUser(i)}, 0)
+	}
+
+	if table.lookup(waiting.id) == nil {
+		t.Error("the pool holds all other places, and has evicted bob's only answer")
+	}
+}

@@ -196,22 +196,29 @@ func (t *runTable) finish(r *run) {
 // trim evicts matching answers until they are within a count and a size. t.mu must be held.
 func (t *runTable) trim(count int, bytes int64, match func(*run) bool) {
 	var matching []*run
-	// held counts an empty answer as one byte, so that many of them also weigh.
-	held := make(map[abi.Address]int)
+	counts, sizes := make(map[abi.Address]int), make(map[abi.Address]int)
 	for _, r := range t.stored {
 		if match(r) {
 			matching = append(matching, r)
-			held[r.buyer] += max(1, len(r.outcome.answer))
+			counts[r.buyer]++
+			sizes[r.buyer] += len(r.outcome.answer)
 			bytes -= int64(len(r.outcome.answer))
 		}
 	}
 
 	for len(matching) > 0 && (len(matching) > count || bytes < 0) {
+		// Buyers are compared by what is lacking, because many empty answers can fill the table.
+		held := sizes
+		if len(matching) > count {
+			held = counts
+		}
+
 		i := nextVictim(matching, held)
 		r := matching[i]
 		matching = slices.Delete(matching, i, i+1)
 
-		held[r.buyer] -= max(1, len(r.outcome.answer))
+		counts[r.buyer]--
+		sizes[r.buyer] -= len(r.outcome.answer)
 		bytes += int64(len(r.outcome.answer))
 		t.evict(r)
 	}
