@@ -35,12 +35,21 @@ func (s *Store) fetch(ctx context.Context, d abi.Digest, limit int64, why holdin
 	if err != nil {
 		return err
 	}
-	var alive, late []abi.Address
-	if s.archive.has(d) {
+	alive, late := s.sourcesOf(b, cluster)
+	err = s.obtain(ctx, b, alive, late, why)
+	if len(alive)+len(late) == 0 && b.heldBy(s.cfg.Self) && errors.Is(err, ErrUnavailable) {
+		s.lose(ctx, d, err) // this was the only copy, so the next repair could not find another
+	}
+	return err
+}
+
+// sourcesOf returns the bucket and the running nodes that have a blob, and its other holders.
+func (s *Store) sourcesOf(b Blob, cluster Cluster) (alive, late []abi.Address) {
+	if s.archive.has(b.Digest) {
 		alive = append(alive, coldNode())
 	}
 	// Each node has its own order, so that not all of them ask the same one.
-	own := abi.LabelledDigest(placementLabel, d[:], s.cfg.Self[:])
+	own := abi.LabelledDigest(placementLabel, b.Digest[:], s.cfg.Self[:])
 	for _, h := range rank(own, b.Holders) {
 		n, member := cluster.node(h)
 		switch {
@@ -51,11 +60,7 @@ func (s *Store) fetch(ctx context.Context, d abi.Digest, limit int64, why holdin
 			late = append(late, h)
 		}
 	}
-	err = s.obtain(ctx, b, alive, late, why)
-	if len(alive)+len(late) == 0 && b.heldBy(s.cfg.Self) && errors.Is(err, ErrUnavailable) {
-		s.lose(ctx, d, err) // this was the only copy, so the next repair could not find another
-	}
-	return err
+	return alive, late
 }
 
 // locate returns what the cluster knows about a blob. A blob that this node has not heard of

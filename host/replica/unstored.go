@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
@@ -20,18 +21,19 @@ func (s *Store) ReadAllEvenIfFull(
 		return data, err
 	}
 
-	// ReadAll has checked the blob's size and regions before it looked for room.
+	// ReadAll has checked the blob's size before it looked for room.
 	b, err := s.locate(ctx, d)
 	if err != nil {
 		return nil, err
 	}
 
-	var reasons []error
-	for _, holder := range b.Holders {
-		if holder == s.cfg.Self {
-			continue
-		}
+	cluster, err := s.mayHold(b)
+	if err != nil {
+		return nil, err
+	}
 
+	var reasons []error
+	for _, holder := range slices.Concat(s.sourcesOf(b, cluster)) {
 		data, err := s.readFrom(ctx, b, holder)
 		if err == nil || ctx.Err() != nil {
 			return data, err

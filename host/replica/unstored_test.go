@@ -3,6 +3,7 @@ package replica_test
 import (
 	"bytes"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
@@ -51,7 +52,22 @@ func TestFullNodeReadsIntoMemory(t *testing.T) {
 			}
 		}
 
+		// A holder that is known to be down must not delay the read. The clock is simulated.
+		for i, holder := range holders {
+			holder.set(silent)
+			holders[1-i].set(none)
+			w.mu.Lock()
+			holder.dead, holders[1-i].dead = true, false
+			w.mu.Unlock()
+
+			began := time.Now()
+			if err := readAt(reader, fourChunks); err != nil || time.Since(began) > 0 {
+				t.Errorf("with a holder that is down: %v after %v", err, time.Since(began))
+			}
+		}
+
 		holders[0].set(lying)
+		holders[1].set(gone)
 		wantError(t, readAt(reader, fourChunks), replica.ErrUnavailable)
 	})
 }
