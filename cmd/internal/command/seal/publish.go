@@ -52,14 +52,14 @@ func newPublish(env *cli.Env) *cobra.Command {
 			terms.Warn = func(text string) { fmt.Fprintln(env.Err, "warning:", display.Plain(text)) }
 
 			source.File = args[0]
-			offer, err := seller.OpenOffer(source)
+			publication, err := seller.OpenPublication(source)
 			if err != nil {
 				return err
 			}
-			defer offer.Close()
+			defer publication.Close()
 
 			return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return publish(ctx, c, env, conn, offer, terms)
+				return publish(ctx, c, env, conn, publication, terms)
 			})(c, nil)
 		},
 	}
@@ -75,10 +75,10 @@ func newPublish(env *cli.Env) *cobra.Command {
 }
 
 func publish(
-	ctx context.Context, c *cobra.Command, env *cli.Env, conn *cli.Conn, offer *seller.Offer,
-	terms client.SealTerms,
+	ctx context.Context, c *cobra.Command, env *cli.Env, conn *cli.Conn,
+	publication *seller.Publication, terms client.SealTerms,
 ) error {
-	published, err := offer.Publish(ctx, conn.Client, terms)
+	published, err := publication.Publish(ctx, conn.Client, terms)
 	if err != nil {
 		return adviseOtherName(err)
 	}

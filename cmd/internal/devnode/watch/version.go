@@ -182,15 +182,15 @@ func withdraw(ctx context.Context, cfg Config, b Brain) error {
 }
 
 func publish(ctx context.Context, cfg Config, v *version) error {
-	offer, err := seller.OpenOffer(seller.Source{File: v.file})
+	publication, err := seller.OpenPublication(seller.Source{File: v.file})
 	if err != nil {
 		return err
 	}
-	defer offer.Close()
+	defer publication.Close()
 
 	// Every saved file is a new version, which would fill the home's archive.
 	terms := client.SealTerms{Warn: v.report.warn, NoArchive: true}
-	published, err := offer.Publish(ctx, cfg.Client, terms)
+	published, err := publication.Publish(ctx, cfg.Client, terms)
 	if err != nil {
 		return err
 	}

@@ -28,8 +28,8 @@ type Source struct {
 	Home func() (string, error)
 }
 
-// An Offer is a list or a Brain that is ready to be published.
-type Offer struct {
+// A Publication is a list or a Brain that is ready to be published.
+type Publication struct {
 	file *os.File
 
 	// key is nil for a Brain.
@@ -54,37 +54,37 @@ type Replacement struct {
 	module abi.Digest
 }
 
-// OpenOffer reads the files of a source. It calls no node, so that a wrong path is reported at
+// OpenPublication reads the files of a source. It calls no node, so that a wrong path is reported at
 // once. The caller must close the result.
-func OpenOffer(s Source) (*Offer, error) {
+func OpenPublication(s Source) (*Publication, error) {
 	file, err := os.Open(s.File)
 	if err != nil {
 		return nil, usage.Errorf("open the file to publish: %w", err)
 	}
 
-	o := &Offer{file: file, keepAs: s.KeepAs}
-	if err := o.read(s); err != nil {
-		o.Close()
+	p := &Publication{file: file, keepAs: s.KeepAs}
+	if err := p.read(s); err != nil {
+		p.Close()
 		return nil, err
 	}
-	return o, nil
+	return p, nil
 }
 
-// Close closes the offer's file.
-func (o *Offer) Close() {
-	_ = o.file.Close() // Nothing was written.
+// Close closes the publication's file.
+func (p *Publication) Close() {
+	_ = p.file.Close() // Nothing was written.
 }
 
-func (o *Offer) read(s Source) (err error) {
+func (p *Publication) read(s Source) (err error) {
 	head := make([]byte, 64)
-	n, _ := io.ReadFull(o.file, head) // A short or unreadable file is of neither kind.
+	n, _ := io.ReadFull(p.file, head) // A short or unreadable file is of neither kind.
 	head = head[:n]
 
 	switch {
 	case list.IsFile(head):
-		return o.readList(s)
+		return p.readList(s)
 	case bytes.HasPrefix(head, []byte("\x00asm")):
-		o.module, o.model, err = ReadBrain(s.File, s.Model)
+		p.module, p.model, err = ReadBrain(s.File, s.Model)
 		return err
 	default:
 		return usage.Errorf("%s is neither a list nor a module: pass the file that `cerberus seal "+
@@ -92,18 +92,18 @@ func (o *Offer) read(s Source) (err error) {
 	}
 }
 
-func (o *Offer) readList(s Source) error {
+func (p *Publication) readList(s Source) error {
 	if s.Model != "" || s.KeepAs != "" {
 		return usage.Errorf("a list has no model: leave out --model and --keep-previous")
 	}
 
-	info, err := o.file.Stat()
+	info, err := p.file.Stat()
 	if err != nil {
 		return fmt.Errorf("open the list: %w", err)
 	}
-	o.listBytes = info.Size()
+	p.listBytes = info.Size()
 
-	edition, err := list.OpenFile(o.file, o.listBytes)
+	edition, err := list.OpenFile(p.file, p.listBytes)
 	if err != nil {
 		return usage.Wrap(err)
 	}
@@ -113,7 +113,7 @@ func (o *Offer) readList(s Source) error {
 		return err
 	}
 
-	o.key, err = list.LoadKey(home, edition.Header)
+	p.key, err = list.LoadKey(home, edition.Header)
 	if err != nil {
 		return usage.Wrap(err)
 	}
@@ -135,40 +135,40 @@ func ReadBrain(file, modelFile string) (module, model []byte, _ error) {
 	return module, model, nil
 }
 
-// Published is the result of [Offer.Publish].
+// Published is the result of [Publication.Publish].
 type Published struct {
 	Status *client.SealStatus
 	// Replaced is nil unless the seal had another model.
 	Replaced *Replacement
 }
 
-// Publish seals the offer to its members.
-func (o *Offer) Publish(
+// Publish seals the list or Brain to its members.
+func (p *Publication) Publish(
 	ctx context.Context, c *client.Client, terms client.SealTerms,
-) (p Published, err error) {
-	if o.key != nil {
-		p.Status, err = c.PublishList(ctx, o.file, o.listBytes, o.key.Bytes(), terms)
-		return p, err
+) (done Published, err error) {
+	if p.key != nil {
+		done.Status, err = c.PublishList(ctx, p.file, p.listBytes, p.key.Bytes(), terms)
+		return done, err
 	}
 
-	p.Replaced, err = o.prepareReplacement(ctx, c, terms.Name)
+	done.Replaced, err = p.prepareReplacement(ctx, c, terms.Name)
 	if err != nil {
-		return p, err
+		return done, err
 	}
 
-	p.Status, err = c.PublishSealedBrain(ctx, o.module, o.model, terms)
-	if err == nil && p.Replaced != nil && p.Replaced.Withdrawal != nil {
-		p.Replaced.Withdrawal.File = archivedFile(c, p.Replaced.module)
+	done.Status, err = c.PublishSealedBrain(ctx, p.module, p.model, terms)
+	if err == nil && done.Replaced != nil && done.Replaced.Withdrawal != nil {
+		done.Replaced.Withdrawal.File = archivedFile(c, done.Replaced.module)
 	}
-	return p, err
+	return done, err
 }
 
-// prepareReplacement finds the model that the offer will replace, and copies its seal if that is to
+// prepareReplacement finds the model that will be replaced, and copies its seal if that is to
 // be kept. It returns nil if there is no such model.
-func (o *Offer) prepareReplacement(
+func (p *Publication) prepareReplacement(
 	ctx context.Context, c *client.Client, name string,
 ) (replaced *Replacement, _ error) {
-	manifest, err := abi.ModuleManifest(o.module)
+	manifest, err := abi.ModuleManifest(p.module)
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
@@ -180,26 +180,26 @@ func (o *Offer) prepareReplacement(
 	}
 
 	i := slices.IndexFunc(seals, func(s *client.Seal) bool {
-		return s.Name == name && s.Kind == client.SealBrain && s.Subject != abi.SumDigest(o.module)
+		return s.Name == name && s.Kind == client.SealBrain && s.Subject != abi.SumDigest(p.module)
 	})
 	if i >= 0 {
 		version := c.SealVersion(ctx, seals[i])
 		replaced = &Replacement{
-			Version: version, SameVersion: version == manifest.Version, KeptAs: o.keepAs,
+			Version: version, SameVersion: version == manifest.Version, KeptAs: p.keepAs,
 			module: seals[i].Subject,
 		}
-		if o.keepAs == "" {
+		if p.keepAs == "" {
 			replaced.Withdrawal = findWithdrawal(ctx, c, seals[i], seals)
 		}
 	}
 
-	if o.keepAs == "" {
+	if p.keepAs == "" {
 		return replaced, nil
 	}
 	if replaced == nil {
 		return nil, usage.Errorf("%s has no other model to keep: leave out --keep-previous", name)
 	}
-	if err := c.KeepSeal(ctx, name, o.keepAs); err != nil {
+	if err := c.KeepSeal(ctx, name, p.keepAs); err != nil {
 		return nil, fmt.Errorf("--keep-previous: %w", err)
 	}
 	return replaced, nil
