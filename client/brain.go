@@ -60,6 +60,9 @@ type OpenOptions struct {
 	// OneNode accepts the answer of a sealed Brain on the word of one member. Otherwise a second
 	// member must sign the same answer, unless this client has only ever seen the seal with one.
 	OneNode bool
+	// TwoSigners requires the second signature even of a seal that this client has only seen with one
+	// member. It is for seals whose name another party has chosen. OneNode overrides it.
+	TwoSigners bool
 	// NoLongBlocks keeps the tables of sealed trees in blocks of at most 4,096 rows. They are then
 	// several times slower, but the safety of a key does not rest on the secret order of its rows.
 	NoLongBlocks bool

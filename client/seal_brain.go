@@ -28,8 +28,10 @@ const sealedPrefix = "sealed-"
 // [Description].
 type sealedBrain struct {
 	seal *sealRef
-	// oneNode is that of [OpenOptions]. pinned reports that the Brain was opened by its digest.
-	oneNode, pinned bool
+	// oneNode and twoSigners are those of [OpenOptions].
+	oneNode, twoSigners bool
+	// pinned reports that the Brain was opened by its digest.
+	pinned bool
 	// proxyWait is [exchange.Config.ProxyWait].
 	proxyWait atomic.Int64
 
@@ -125,7 +127,11 @@ func (b *Brain) openSealed(
 ) (*Brain, error) {
 	b.sealed = &sealedBrain{
 		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
-		options: ckks.Options{NoLongBlocks: opts.NoLongBlocks, LimitKeyUse: opts.LimitKeyUse},
+		options:    ckks.Options{NoLongBlocks: opts.NoLongBlocks, LimitKeyUse: opts.LimitKeyUse},
+		twoSigners: opts.TwoSigners,
+	}
+	if opts.TwoSigners && !opts.OneNode && len(s.Members) == 1 {
+		return nil, b.checkAlone(s.signed)
 	}
 	if b.shareable {
 		return nil, b.unlessSealed("its members sign its answers, so there is no proof to pass on; " +

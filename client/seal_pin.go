@@ -93,6 +93,36 @@ func (p sealPin) allows(s *seal.Signed, opts SealOptions) error {
 	return nil
 }
 
+// SealAuthors returns the pinned authors of seals, by the cluster's id and the seal's name, joined
+// by "/".
+func (c *Client) SealAuthors() (map[string]abi.Address, error) {
+	c.lockMu.Lock()
+	defer c.lockMu.Unlock()
+
+	pins, err := readTable[sealPin](c.store, sealsLock)
+	if err != nil {
+		return nil, err
+	}
+
+	authors := make(map[string]abi.Address)
+	for key, pin := range pins {
+		if !pin.Author.IsZero() {
+			authors[key] = pin.Author
+		}
+	}
+	return authors, nil
+}
+
+// checkAlone returns an error unless the user accepts the word of a seal's only member.
+func (b *Brain) checkAlone(s *seal.Signed) error {
+	if !b.sealed.twoSigners {
+		return b.client.checkAlwaysAlone(s)
+	}
+	return base.Explain(fmt.Errorf("%w: %s has only one member, so no second one checks its answers; "+
+		"to trust that member alone, retry with --one-node", ErrRefused, s.Name),
+		ProblemOneNode, "seal", s.Name)
+}
+
 // checkAlwaysAlone refuses a seal with one member if this client has seen its name with several.
 // Its user has not agreed to the word of one member then.
 func (c *Client) checkAlwaysAlone(s *seal.Signed) error {

@@ -26,7 +26,7 @@ func (b *Brain) newSealedStream(
 	cfg := exchange.Config{
 		Config: c.membersConfig(source, b.wallet), Name: b.name, Price: b.price,
 		Renew:      func(ctx context.Context, begun bool) { source.renew(ctx, b.sealed.pinned, begun) },
-		CheckAlone: c.checkAlwaysAlone, OneNode: b.sealed.oneNode,
+		CheckAlone: b.checkAlone, OneNode: b.sealed.oneNode,
 		Rows: table.Count, Together: table.Together, Memory: c.freeMemory(),
 		Journal: log, History: history, ProxyWait: &b.sealed.proxyWait,
 	}
