@@ -91,6 +91,9 @@ type Config struct {
 	OpenToClients  bool
 	// VendorAddress, unless it is zero, makes [Load] apply the defaults of that vendor's nodes.
 	VendorAddress abi.Address
+	// VendorHome is the vendor's client directory, with which the program sets the terms of payment
+	// and renews seals. The node itself does not read it.
+	VendorHome string
 	// SealsOf lists the authors for whose seals the node may be a member.
 	SealsOf     []abi.Address
 	Engine      string

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,6 +16,10 @@ import (
 
 // fileBytesMax bounds the configuration file.
 const fileBytesMax = 1 << 20
+
+// DirPrefix begins a path in the file that is relative to the file's own directory. Other relative
+// paths begin at the working directory.
+const DirPrefix = "${configDir}/"
 
 // Sources lists the sources of settings, lowest precedence first.
 type Sources struct {
@@ -143,6 +148,12 @@ func readFile(path string) (map[string]string, error) {
 	values, err := parseFile(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: file %s: %w", ErrConfig, path, err)
+	}
+
+	for key, value := range values {
+		if relative, ok := strings.CutPrefix(value, DirPrefix); ok {
+			values[key] = filepath.Join(filepath.Dir(path), relative)
+		}
 	}
 	return values, nil
 }

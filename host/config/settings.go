@@ -115,6 +115,11 @@ func Settings() []Setting {
 			set: func(c *Config, v string) error { return parseAddress(&c.VendorAddress, v) },
 		},
 		{
+			Key:  "vendor_home",
+			Help: "existing home directory of the vendor; the same as --vendor with that --home",
+			set:  func(c *Config, v string) error { c.VendorHome = v; return nil },
+		},
+		{
 			Key: "engine", Default: EngineAuto,
 			Help: "FHE engine: native, lattigo (reference), cuda (GPU, experimental), or auto for the " +
 				"faster CPU engine that passes a self-test",

@@ -13,6 +13,7 @@
 //	notice.go   notices on standard error
 //	progress*   [Progress], the line that a terminal overwrites
 //	price.go    a person's consent to a price
+//	offer.go    a vendor's offer in the place of a name
 //	help.go     the layout of the help
 //	advice.go   fixes for the errors that any command can have
 //

@@ -99,6 +99,11 @@ func (env *Env) Prepare(root *cobra.Command) {
 	GroupFlags(root)
 }
 
+// NodeGiven reports whether the user has named a node, with --node or in the environment.
+func NodeGiven(c *cobra.Command) bool {
+	return c.Flags().Changed("node") || os.Getenv("CERBERUS_NODE") != ""
+}
+
 func envOr(name, otherwise string) string {
 	if v := os.Getenv(name); v != "" {
 		return v
@@ -125,10 +130,13 @@ func (env *Env) HomeDir() (string, error) {
 	return env.Home, nil
 }
 
+// argsKey is the context's key for the arguments of [Run].
+type argsKey struct{}
+
 // Run executes a command line, prints its error, and returns the exit code.
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetArgs(args)
-	err := root.ExecuteContext(ctx)
+	err := root.ExecuteContext(context.WithValue(ctx, argsKey{}, args))
 	if err == nil {
 		return 0
 	}

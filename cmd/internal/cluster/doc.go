@@ -1,6 +1,8 @@
 // Package cluster has an operator's procedures on a cluster:
 //
 //	founding.go  the token and the proving setup of a new cluster
+//	vendor.go    the configurations and keys of a vendor's nodes
+//	own.go       the record of those nodes in the vendor's home
 //	levels.go    which level the nodes are ready for, and raising it
 //	time.go      the repair of a log time that is ahead
 //	backup.go    saving and checking backups

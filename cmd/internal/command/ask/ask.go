@@ -9,10 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/offer"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -35,7 +37,8 @@ const askExample = `  cerberus ask risk @rows.csv --out scores.csv --author $AUT
 func New(env *cli.Env) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
-		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY | LIST) [REQUEST | NAME=VALUE… | @FILE… | -]",
+		Use: "ask (BRAIN[@sha256:DIGEST] | ./OFFER | LIBRARY | LIST) " +
+			"[REQUEST | NAME=VALUE… | @FILE… | -]",
 		Annotations:       cli.UsualFlags("out", "csv", "author", "max-price", "attest"),
 		Short:             "Ask a Brain, a library or a list an encrypted question",
 		Long:              askLong,
@@ -99,13 +102,55 @@ func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error)
 		return askBuilt(env, c, args[0], request, f)
 	}
 
-	conn, err := env.OpenReady(c.Context())
+	f.Author = f.author
+	f.OneNode = f.library.OneNode
+	conn, ref, err := connect(env, c, args[0], &f.OpenOptions)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
 
-	return askNamed(env, c, conn, args, request, f, write)
+	return askNamed(env, c, conn, append([]string{ref}, args[1:]...), request, f, write)
+}
+
+// connect returns a client of a ready node, and the reference that the first argument stands for.
+// If that is an offer, it restricts opts to it.
+func connect(
+	env *cli.Env, c *cobra.Command, arg string, opts *client.OpenOptions,
+) (_ *cli.Conn, ref string, _ error) {
+	ctx := c.Context()
+	if !offer.IsPath(arg) {
+		conn, err := env.OpenReady(ctx)
+		return conn, arg, err
+	}
+
+	file, err := env.ReadOffer(c, arg, opts)
+	if err != nil {
+		return nil, "", err
+	}
+
+	conn, err := env.Open(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+
+	var warning string
+	err = file.Check(conn)
+	if err == nil {
+		err = env.Await(ctx, conn)
+	}
+	if err == nil {
+		warning, err = file.Accept(ctx, conn)
+	}
+
+	if warning != "" {
+		conn.Progress.Done()
+		fmt.Fprintln(env.Err, "warning:", warning)
+	}
+	if err != nil {
+		return nil, "", errors.Join(err, conn.Shutdown(ctx))
+	}
+	return conn, file.Ref(), nil
 }
 
 // askNamed asks whatever the cluster has under the name args[0].
@@ -114,8 +159,6 @@ func askNamed(
 	write rag.Writer,
 ) error {
 	f.ref = args[0]
-	f.Author = f.author
-	f.OneNode = f.library.OneNode
 
 	brain, err := env.OpenBrain(c.Context(), conn, f.ref, f.OpenOptions)
 	if f.why {

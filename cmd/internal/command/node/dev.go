@@ -78,6 +78,7 @@ func NewDev(env *cli.Env) *cobra.Command {
 	c.Flags().BoolVar(&attached, "attached", false,
 		"report readiness in one line of JSON; stop with the parent process or standard input")
 	flags := addNodeFlags(c)
+	c.Flags().Lookup("vendor-home").Hidden = true
 	setupDir := c.Flags().Lookup("setup-dir")
 	setupDir.Usage = "directory of the proving setup (default: a development setup)"
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -240,6 +241,9 @@ func devConfig(
 	cfg, err := flags.load(c, own)
 	if err != nil {
 		return config.Config{}, nil, err
+	}
+	if cfg.VendorHome != "" {
+		return config.Config{}, nil, usage.Errorf("vendor_home applies only to `cerberus node`")
 	}
 	if cfg.TaskTimeout == config.TaskTimeoutDefault && !flags.given(c, "task_timeout") {
 		cfg.TaskTimeout *= 3 // the node shares its cores with the client's rerun

@@ -36,7 +36,8 @@ With --vendor, the node sells the answers of your seals. Your account becomes it
 admin, may seal models to it and receives its earnings. A cluster without prices
 gets the payment rules "vendor", and --credit is 1000000. The node renews your
 seals, except those with a --valid other than 40d. In a cluster, give --vendor to
-one node, and --vendor-address to the others. See docs/offer/sell.md.
+one node, and --vendor-address to the others; "cerberus cluster init --vendor"
+writes such configurations. See docs/offer/sell.md.
 
 Each other setting below is also an environment variable and a key in the
 configuration file: --data-dir is CERBERUS_DATA_DIR and "data_dir". Flags
@@ -98,7 +99,8 @@ func (f *nodeFlags) given(c *cobra.Command, key string) bool {
 	return false
 }
 
-// load merges file, environment and those flags that were given.
+// load merges file, environment and those flags that were given. If the result is invalid, it is
+// returned with the error.
 func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.Config, error) {
 	given := make(map[string]string)
 	for _, s := range config.Settings() {
@@ -115,7 +117,7 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 
 	cfg, err := config.Load(config.Sources{File: f.file, Env: os.LookupEnv, Flags: given})
 	if err != nil {
-		return config.Config{}, usage.Wrap(err)
+		return cfg, usage.Wrap(err)
 	}
 	return cfg, nil
 }
@@ -136,6 +138,12 @@ func New(env *cli.Env) *cobra.Command {
 	vendor := c.Flags().Bool("vendor", false, "sell the answers of your own seals from this node")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		cfg, err := flags.load(c, nil)
+		if cfg.VendorHome != "" {
+			if err := useVendorHome(env, c, cfg); err != nil {
+				return err
+			}
+			*vendor = true
+		}
 		if *vendor {
 			cfg, err = vendorConfig(env, c, flags)
 		}

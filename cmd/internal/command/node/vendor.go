@@ -1,22 +1,49 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
+	"path/filepath"
 	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/home"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 )
+
+// useVendorHome makes the setting vendor_home the directory of the command's client.
+func useVendorHome(env *cli.Env, c *cobra.Command, cfg config.Config) error {
+	named := c.Flags().Changed("home") || c.Flags().Changed("vendor")
+	if named && !userfile.Same(env.Home, cfg.VendorHome) {
+		return usage.Errorf("vendor_home is %s, but your --home is %s; change the setting, or override "+
+			"it with --vendor-home", cfg.VendorHome, env.Home)
+	}
+
+	// A client would create another account in a home without a key.
+	key, err := home.ReadIdentity(cmp.Or(env.Identity, filepath.Join(cfg.VendorHome, "identity.key")))
+	if err != nil {
+		return usage.Errorf("vendor_home: %w; run this node where the vendor's home is, name that "+
+			"directory with --vendor-home, or pass --vendor-home= to run without renewing seals", err)
+	}
+	if !cfg.VendorAddress.IsZero() && cfg.VendorAddress != key.Address() {
+		return usage.Errorf("vendor_home has the account %s, but vendor_address is %s; correct one of "+
+			"them", key.Address(), cfg.VendorAddress)
+	}
+
+	env.Home = cfg.VendorHome
+	return nil
+}
 
 // vendorConfig is the configuration of "node --vendor", whose vendor is the user's account.
 func vendorConfig(env *cli.Env, c *cobra.Command, flags *nodeFlags) (config.Config, error) {

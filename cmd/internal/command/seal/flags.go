@@ -82,11 +82,11 @@ func (f *termsFlags) parse() (client.SealTerms, error) {
 	}
 
 	if f.valid != "" {
-		days, err := strconv.ParseUint(strings.TrimSuffix(f.valid, "d"), 10, 16)
-		if err != nil || days == 0 || days > validDaysMax {
-			return terms, usage.Errorf("--valid %s: give 1 to %d days, such as 40d", f.valid, validDaysMax)
+		valid, err := parseDays("--valid", f.valid)
+		if err != nil {
+			return terms, err
 		}
-		terms.Valid = time.Duration(days) * 24 * time.Hour
+		terms.Valid = valid
 	}
 
 	if f.price != "" {
@@ -97,6 +97,15 @@ func (f *termsFlags) parse() (client.SealTerms, error) {
 		terms.Price = price.String()
 	}
 	return terms, nil
+}
+
+// parseDays reads the value of a flag that takes a number of days.
+func parseDays(flag, text string) (time.Duration, error) {
+	days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16)
+	if err != nil || days == 0 || days > validDaysMax {
+		return 0, usage.Errorf("%s %s: give 1 to %d days, such as 40d", flag, text, validDaysMax)
+	}
+	return time.Duration(days) * 24 * time.Hour, nil
 }
 
 // addQuota applies one value of --allow.

@@ -20,6 +20,9 @@ operators must have named you with --seals-of. It requires the author role, and
 is experimental.
 
 If the node says that it is the cluster's only one, it is the default member.
+--own-nodes names the nodes that "cerberus cluster init --vendor" has recorded
+in your --home, and connects to them unless you name a node.
+
 Only you may ask until --allow gives quotas. A quota counts all questions under
 one key or model, and is never renewed. Publishing a name again keeps its
 members, quotas and price unless flags change them. A price takes effect a
@@ -35,12 +38,14 @@ nevertheless.`
 
 func newPublish(env *cli.Env) *cobra.Command {
 	var flags termsFlags
+	var ownNodes bool
 	source := seller.Source{Home: env.HomeDir}
 	c := &cobra.Command{
 		Use:   "publish FILE",
 		Short: "Seal a list or a Brain to its members (authors)",
 		Long:  publishLong,
 		Example: "  cerberus seal publish watch.list\n" +
+			"  cerberus seal publish risk.wasm --own-nodes --price 0.01\n" +
 			"  cerberus seal publish risk.wasm --member 0x31…aa --member 0x5c…07 \\\n" +
 			"    --allow 0x9e…41=200",
 		Args: cobra.ExactArgs(1),
@@ -50,6 +55,13 @@ func newPublish(env *cli.Env) *cobra.Command {
 				return err
 			}
 			terms.Warn = func(text string) { fmt.Fprintln(env.Err, "warning:", display.Plain(text)) }
+
+			if ownNodes {
+				terms.Members, err = ownMembers(env, c)
+				if err != nil {
+					return err
+				}
+			}
 
 			source.File = args[0]
 			publication, err := seller.OpenPublication(source)
@@ -66,6 +78,7 @@ func newPublish(env *cli.Env) *cobra.Command {
 
 	env.AddWait(c)
 	flags.add(c)
+	c.Flags().BoolVar(&ownNodes, "own-nodes", false, "make all nodes in your home's record members")
 	c.Flags().StringVar(&flags.name, "name", "", "name of the seal (default: the list's or Brain's)")
 	c.Flags().StringVar(&source.Model, "model", "",
 		"model file (default: NAME.model next to the module)")

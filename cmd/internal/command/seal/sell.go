@@ -19,7 +19,12 @@ import (
 
 const sellLong = `Sell lets a client ask a number of further questions. It adds them to the
 client's quota, issues the units that pay for them at the current price, and
-grants the client role. It then prints the command that the client runs.
+grants the client role. It then prints the commands that the client runs.
+
+With --offer, it also writes a signed file for the client, which "cerberus serve"
+and "cerberus ask" read in place of a Brain's name. It has the nodes, your
+address, the version and the price, and no secret. The nodes are those that your
+--home records, or else those of --node.
 
 The sale also covers each kept version at which the client has a quota. Running
 the command twice sells twice, unless both have the same --order: the second run
@@ -38,13 +43,20 @@ type saleView struct {
 	Kept  map[string]uint64 `json:"kept,omitempty"`
 	// Command is the client's command for a table.
 	Command string `json:"command"`
+	// ServeCommand is its command for a scoring server. A list has none.
+	ServeCommand string `json:"serve_command,omitempty"`
+	// Offer is the file of --offer.
+	Offer string `json:"offer,omitempty"`
 }
 
 func newSell(env *cli.Env) *cobra.Command {
 	var s client.Sale
+	var offer offerFlags
 	c := &cobra.Command{
 		Use: "sell NAME ADDRESS QUESTIONS", Short: "Give a client a quota and the units for it (vendors)",
-		Long: sellLong, Example: "  cerberus seal sell risk 0x9e…41 10000", Args: cobra.ExactArgs(3),
+		Long: sellLong, Args: cobra.ExactArgs(3),
+		Example: "  cerberus seal sell risk 0x9e…41 10000\n" +
+			"  cerberus seal sell risk 0x9e…41 10000 --order 1001 --offer risk.offer",
 	}
 
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
@@ -63,19 +75,27 @@ func newSell(env *cli.Env) *cobra.Command {
 			return usage.Errorf("invalid number of questions %.20q: write one such as 10000", args[2])
 		}
 
+		request, err := offer.request(env, c)
+		if err != nil {
+			return err
+		}
+
 		return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			return sell(ctx, env, conn, s)
+			return sell(ctx, env, conn, s, request)
 		})(c, nil)
 	}
 
 	env.AddWait(c)
+	offer.add(c)
 	addAllowCopy(c, &s.AllowCopy)
 	c.Flags().StringVar(&s.Order, "order", "", "`ID` of the order, which makes a repetition harmless")
 	return c
 }
 
-func sell(ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale) error {
-	sold, err := seller.Sell(ctx, conn.Client, s)
+func sell(
+	ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale, offer *seller.OfferRequest,
+) error {
+	sold, err := seller.Sell(ctx, conn.Client, s, offer)
 	if err != nil {
 		return err
 	}
@@ -110,7 +130,7 @@ func printSale(env *cli.Env, sold *seller.Sale) error {
 		Sold:    sold.Sold,
 		Quota:   seller.Granted(sold.Seals[0], sold.Client),
 		Kept:    map[string]uint64{},
-		Command: sold.Command,
+		Command: sold.Command, ServeCommand: sold.ServeCommand, Offer: sold.OfferFile,
 	}
 
 	goods := display.Counted(int(s.Questions), "prediction") + " of"
@@ -135,10 +155,21 @@ func printSale(env *cli.Env, sold *seller.Sale) error {
 		return env.PrintJSON(s)
 	}
 
+	if !s.Repeated && s.Receipt != nil {
+		text += fmt.Sprintf("issued %s units to pay for them (receipt %d)\n", s.Units, *s.Receipt)
+	}
+	if s.Offer != "" {
+		text += fmt.Sprintf("wrote %s, which holds no secret: send it to the client\n",
+			display.Plain(s.Offer))
+	}
+
+	// Scripts take the command for a table from the last line.
 	if s.Repeated {
 		text += "for the current version and price, "
-	} else if s.Receipt != nil {
-		text += fmt.Sprintf("issued %s units to pay for them (receipt %d)\n", s.Units, *s.Receipt)
+	}
+	if s.ServeCommand != "" {
+		text += "the client starts a scoring server with:\n  " + display.Plain(s.ServeCommand) +
+			"\nfor a table, "
 	}
 	return env.Printf("%sthe client runs:\n  %s\n", text, display.Plain(s.Command))
 }

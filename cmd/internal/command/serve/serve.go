@@ -29,7 +29,10 @@ protocol. Run it on your side: it holds your keys, and sends only ciphertexts.
 
 It keeps to each model's version and price, and spends at most --budget. Callers
 need a key from --api-keys or ` + apikeys.Variable + `; without either, one is printed.
-If outsiders will see scores, use --garbled=always. See docs/score/http.md.`
+If outsiders will see scores, use --garbled=always. See docs/score/http.md.
+
+A path with a slash names an offer from "cerberus seal sell", which has the nodes,
+the author and the version. You still set --max-price and --budget.`
 
 // servedMax is the number of Brains that a gateway keeps open.
 const servedMax = 16
@@ -44,18 +47,25 @@ type scoreFlags struct {
 	budgetPeriod               time.Duration
 	replies                    repliesFlags
 	config                     score.Config
+	// offer is nil unless the argument is one.
+	offer *cli.Offer
 }
 
 // New returns "cerberus serve".
 func New(env *cli.Env) *cobra.Command {
 	f := new(scoreFlags)
 	c := &cobra.Command{
-		Use: "serve NAME...", Short: "Score rows for programs over HTTP, gRPC and MLflow's protocol",
-		Long:    serveLong,
-		Example: "  cerberus serve sentiment\n  cerberus serve risk --budget 100 --max-price 0.01",
-		Args:    cobra.RangeArgs(1, servedMax),
+		Use:   "serve (NAME... | ./OFFER)",
+		Short: "Score rows for programs over HTTP, gRPC and MLflow's protocol",
+		Long:  serveLong,
+		Example: "  cerberus serve sentiment\n  cerberus serve risk --budget 100 --max-price 0.01\n" +
+			"  cerberus serve ./risk.offer --budget 100 --max-price 0.01",
+		Args: cobra.RangeArgs(1, servedMax),
 		RunE: func(c *cobra.Command, names []string) error {
 			f.config.Names = names
+			if err := f.readOffer(env, c); err != nil {
+				return err
+			}
 			return runServe(c.Context(), env, f)
 		},
 	}
@@ -140,6 +150,10 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
 	c.Gateway = gw.Gateway
 
+	if err := f.checkOffer(gw.Conn); err != nil {
+		return err
+	}
+
 	switch {
 	case env.Quiet:
 	case gw.OnlyGarbles():
@@ -151,7 +165,12 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 
 	waiting := *env
 	waiting.WaitGiven = env.WaitGiven || c.KeepTrying // An absent node is then expected.
-	c.AwaitNode = func(ctx context.Context) error { return waiting.Await(ctx, gw.Conn) }
+	c.AwaitNode = func(ctx context.Context) error {
+		if err := waiting.Await(ctx, gw.Conn); err != nil {
+			return err
+		}
+		return f.acceptOffer(ctx, gw.Conn)
+	}
 
 	var s *score.Server
 	c.OnStarted = func() error {

@@ -3,5 +3,5 @@
 //
 // Whoever changes a seal must hold the lock that all commands of one home share: see [WithLock].
 //
-// The package may use client, billing and the readers of files, and prints nothing.
+// The package may use client, billing, cluster, offer and the readers of files, and prints nothing.
 package seller

@@ -54,8 +54,8 @@ type Replacement struct {
 	module abi.Digest
 }
 
-// OpenPublication reads the files of a source. It calls no node, so that a wrong path is reported at
-// once. The caller must close the result.
+// OpenPublication reads the files of a source. It calls no node, so that a wrong path is reported
+// at once. The caller must close the result.
 func OpenPublication(s Source) (*Publication, error) {
 	file, err := os.Open(s.File)
 	if err != nil {

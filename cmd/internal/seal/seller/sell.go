@@ -9,6 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/internal/order"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // A Sale is a completed sale, with what the vendor has to know or pass on.
@@ -17,12 +19,19 @@ type Sale struct {
 
 	// Command is what the client runs to ask about a table.
 	Command string
+	// ServeCommand starts the client's scoring server. It is empty for a list.
+	ServeCommand string
+	// OfferFile is empty unless an offer was written.
+	OfferFile string
 	// Kept has the seal's other versions, including those that the sale has not covered.
 	Kept client.KeptSeals
 }
 
-// Sell gives a client a quota, the units that pay for it, and the client role.
-func Sell(ctx context.Context, c *client.Client, order client.Sale) (*Sale, error) {
+// Sell gives a client a quota, the units that pay for it, and the client role. Unless request is
+// nil, it also writes an offer.
+func Sell(
+	ctx context.Context, c *client.Client, terms client.Sale, request *OfferRequest,
+) (*Sale, error) {
 	_, admin, err := AdminRoles(ctx, c)
 	if err != nil {
 		return nil, err
@@ -33,34 +42,64 @@ func Sell(ctx context.Context, c *client.Client, order client.Sale) (*Sale, erro
 			"admin for `cerberus role grant` and `cerberus network issue`", client.ErrRefused, c.Address())
 	}
 
-	sold, err := c.Sell(ctx, order)
+	if request != nil {
+		if err := request.check(ctx, c, terms); err != nil {
+			return nil, err
+		}
+	}
+
+	sold, err := c.Sell(ctx, terms)
 	if err != nil {
 		return nil, err
 	}
 
-	command := clientCommand(ctx, c, sold.Seals[0].Seal)
-	kept, _ := c.KeptSeals(ctx, sold.Seal) // The sale is complete without them.
-	return &Sale{Sold: sold, Command: command, Kept: kept}, nil
+	sale := &Sale{Sold: sold}
+	sale.Kept, _ = c.KeptSeals(ctx, sold.Seal) // The sale is complete without them.
+	if request == nil {
+		sale.setCommands(namedArguments(ctx, c, sold.Seals[0].Seal))
+		return sale, nil
+	}
+
+	if err := request.write(c, sale); err != nil {
+		return nil, fmt.Errorf("the sale is complete, but its offer was not written: %w; to write it "+
+			"without selling twice, repeat the command with --order %s", err, display.ShellQuote(sold.Order))
+	}
+	return sale, nil
 }
 
-// clientCommand returns the command with which a client asks a seal about a table. It pins a
-// Brain's module, because a job with a new home directory for each run has no other record of it.
-func clientCommand(ctx context.Context, c *client.Client, s *client.Seal) string {
-	pinned := display.ShellQuote(s.Name + "@" + s.Subject.String())
-	command := "cerberus ask " + pinned + " @rows.csv --out scores.csv"
-	if s.Kind == client.SealList {
-		command = "cerberus ask " + display.ShellQuote(s.Name) + " @rows.csv --csv"
+// setCommands sets the client's commands, given their first argument and their common flags.
+func (s *Sale) setCommands(subject, flags string) {
+	seal := s.Seals[0].Seal
+	if seal.Price != "" {
+		flags += " --max-price " + seal.Price
+	}
+
+	if seal.Kind == client.SealList {
+		s.Command = "cerberus ask " + subject + " @rows.csv --csv" + flags
+		return
+	}
+
+	s.Command = "cerberus ask " + subject + " @rows.csv --out scores.csv" + flags
+	s.ServeCommand = "cerberus serve " + subject + flags
+
+	price, _ := typed.ParseAmount(seal.Price) // A free seal has none.
+	if cost, ok := order.Times(s.Questions, uint64(price)); ok && cost > 0 {
+		s.ServeCommand += " --budget " + typed.Amount(cost).String()
+	}
+}
+
+// namedArguments returns the arguments with which a client names a seal without an offer. They pin
+// a Brain's module, because a job with a new home directory for each run has no other record of it.
+func namedArguments(ctx context.Context, c *client.Client, s *client.Seal) (subject, flags string) {
+	subject = s.Name
+	if s.Kind == client.SealBrain {
+		subject += "@" + s.Subject.String()
 	}
 
 	if urls := memberURLs(ctx, c, s); len(urls) > 0 {
-		command += " --node " + display.ShellQuote(strings.Join(urls, ","))
+		flags = " --node " + display.ShellQuote(strings.Join(urls, ","))
 	}
-
-	command += " --author " + s.Author.String()
-	if s.Price != "" {
-		command += " --max-price " + s.Price
-	}
-	return command
+	return display.ShellQuote(subject), flags + " --author " + s.Author.String()
 }
 
 // memberURLs returns the endpoints of a seal's members, as far as they are known.
