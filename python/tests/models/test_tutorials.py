@@ -1,5 +1,7 @@
 """The tutorials of the manual run as they are written, and print the lines that they show."""
 
+import contextlib
+import json
 import os
 import re
 import shlex
@@ -8,9 +10,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from support import ROOT, Case
+from support import PATIENCE, ROOT, Case
 
 BLOCK = re.compile(r"^```(sh|console|python)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?", re.M | re.S)
+STOP_JOBS_AT_EXIT = "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT"
 
 
 def steps(text):
@@ -25,6 +28,23 @@ def steps(text):
         else:
             commands = [line[2:] for line in lines if line.startswith("$ ")]
             yield party, "\n".join(commands), [line for line in lines if line[:2] != "$ "]
+
+
+def commands_of(page: str) -> list[str]:
+    """Return the commands of cerberus that a page's examples run, in order."""
+    script = "\n".join(command for _, command, _ in steps(page))
+    return re.findall(r"cerberus ([a-z]+(?: [a-z]+)?)", script)
+
+
+def with_free_ports(text: str) -> str:
+    """Replace each of the tutorials' ports with a different free one."""
+    port = re.compile(r"\b74\d\d\b")
+    with contextlib.ExitStack() as stack:
+        listeners = {
+            number: stack.enter_context(socket.create_server(("127.0.0.1", 0)))
+            for number in set(port.findall(text))
+        }
+        return port.sub(lambda match: str(listeners[match[0]].getsockname()[1]), text)
 
 
 class Tutorial(Case):
@@ -93,13 +113,50 @@ class Tutorial(Case):
 class TutorialTest(Tutorial):
     """The tutorials for a newcomer."""
 
-    def test_tutorials(self):
-        """The last tutorial leaves the exchange of addresses to the reader."""
+    def test_tutorials(self) -> None:
+        """The second tutorial continues the first."""
         self.follow("start/first-prediction.md")
         self.follow("start/secret-model.md")
-        whoami = "cerberus role whoami"
-        with (self.directory / "variables").open("a") as variables:
-            for party in ("lab", "clinic"):
-                address = subprocess.check_output(**self.shell(party, whoami)).strip()
-                variables.write(f"{party.upper()}={address}\n")
-        self.follow("start/two-machines.md")
+
+
+class QuotesTest(Tutorial):
+    """The pages of the vendor and the buyer share one shell, because they start jobs."""
+
+    def test_tutorials(self) -> None:
+        """Five commands of the vendor and two of the buyer give the tariff's premium."""
+        pages = [
+            (ROOT / "docs/start" / page).read_text(encoding="utf-8")
+            for page in ("sell-quotes.md", "live-quotes.md")
+        ]
+        self.assertEqual(
+            [commands_of(page) for page in pages],
+            [
+                # The vendor's page runs whoami for a reader who also plays the buyer.
+                [
+                    "brain import",
+                    "cluster init",
+                    "node",
+                    "seal publish",
+                    "role whoami",
+                    "seal sell",
+                ],
+                ["role whoami", "serve"],
+            ],
+        )
+
+        del self.environment["CERBERUS_NODE"]
+        _, commands, outputs = zip(*steps(with_free_ports("".join(pages))), strict=True)
+        shell = self.shell("", "\n".join([STOP_JOBS_AT_EXIT, *commands]))
+        shell["args"] = ["timeout", str(3 * PATIENCE), *shell["args"]]
+
+        done = subprocess.run(**shell, capture_output=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        for expected in outputs:
+            self.assert_lines(done.stdout, expected, done.stderr)
+
+        replies = re.findall(r'^\{"results".*', done.stdout, re.M)
+        self.assertEqual(len(replies), 2, done.stdout)
+        for reply in replies:
+            [result] = json.loads(reply)["results"]
+            error = abs(result["scores"]["premium"] - 900)
+            self.assertLessEqual(error, result["statedErrors"]["premium"])
