@@ -12,6 +12,7 @@ func explainScoring(mux *http.ServeMux) {
 	}
 
 	mux.HandleFunc("/cerberus.score.v1.ScoreService/", explain)
+	mux.HandleFunc("/cerberus.score.v1.ProofService/", explain)
 	mux.HandleFunc("/invocations", explain)
 	mux.HandleFunc("/models/{model}/invocations", explain)
 }

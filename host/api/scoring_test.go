@@ -15,6 +15,7 @@ func TestCallsForServeAreToldWhereToGo(t *testing.T) {
 	for path, explained := range map[string]bool{
 		scorev1connect.ScoreServiceScoreProcedure:    true,
 		scorev1connect.ScoreServiceDescribeProcedure: true,
+		scorev1connect.ProofServiceGetProofProcedure: true,
 		"/invocations":             true,
 		"/models/risk/invocations": true,
 		"/other":                   false,

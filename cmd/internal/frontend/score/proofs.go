@@ -107,7 +107,7 @@ func (s *Server) proofToken(apiKey string, r *client.Result) string {
 	return s.proofs.token(r.Attestation.Bundle, apiKey)
 }
 
-// GetProof implements the method of ScoreService.
+// GetProof implements the method of ProofService.
 func (s *Server) GetProof(
 	ctx context.Context, req *scorev1.GetProofRequest,
 ) (*scorev1.GetProofResponse, error) {

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	proofPath  = scorev1connect.ScoreServiceGetProofProcedure
+	proofPath  = scorev1connect.ProofServiceGetProofProcedure
 	alice, bob = "Bearer alice-0123456789ab", "Bearer bob-0123456789abcd"
 )
 

@@ -181,21 +181,23 @@ func (s *Server) monitoring() *http.ServeMux {
 
 // routes returns the handler of all calls. Only health checks and /version need no key.
 func (s *Server) routes() http.Handler {
-	const service = scorev1connect.ScoreServiceName
 	// A compressed body would evade the limit on waiting bytes.
 	limits := connect.WithHandlerOptions(connect.WithReadMaxBytes(bodyBytesMax),
 		connect.WithCompression("gzip", nil, nil))
 
 	keyed := http.NewServeMux()
 	keyed.Handle("GET /metrics", s.metrics.handler)
-	prefix, scores := scorev1connect.NewScoreServiceHandler(s, limits,
+	codecs := connect.WithHandlerOptions(
 		connect.WithCodec(jsonCodec{"json"}), connect.WithCodec(jsonCodec{"json; charset=utf-8"}))
+	prefix, scores := scorev1connect.NewScoreServiceHandler(s, limits, codecs)
 	keyed.Handle(prefix, s.afterStart(scores))
-	keyed.Handle(scorev1connect.ScoreServiceGetProofProcedure, s.afterStart(s.proofs.limit(scores)))
+	prefix, bundles := scorev1connect.NewProofServiceHandler(s, limits, codecs)
+	keyed.Handle(prefix, s.afterStart(s.proofs.limit(bundles)))
 	for _, base := range []string{"", "/models/{model}"} {
 		keyed.Handle("POST "+base+"/invocations", s.afterStart(http.HandlerFunc(s.invoke)))
 	}
-	reflector := grpcreflect.NewStaticReflector(service)
+	reflector := grpcreflect.NewStaticReflector(
+		scorev1connect.ScoreServiceName, scorev1connect.ProofServiceName)
 	keyed.Handle(grpcreflect.NewHandlerV1(reflector, limits))
 	keyed.Handle(grpcreflect.NewHandlerV1Alpha(reflector, limits))
 

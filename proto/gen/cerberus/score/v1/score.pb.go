@@ -974,10 +974,11 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x05input\x18\x01 \x01(\tR\x05input\x12\x12\n" +
 	"\x04word\x18\x02 \x01(\tR\x04word\x12\x16\n" +
 	"\x06effect\x18\x03 \x01(\x01R\x06effect\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\x01R\x05error2\x84\x02\n" +
+	"\x05error\x18\x04 \x01(\x01R\x05error2\xaf\x01\n" +
 	"\fScoreService\x12S\n" +
 	"\bDescribe\x12\".cerberus.score.v1.DescribeRequest\x1a#.cerberus.score.v1.DescribeResponse\x12J\n" +
-	"\x05Score\x12\x1f.cerberus.score.v1.ScoreRequest\x1a .cerberus.score.v1.ScoreResponse\x12S\n" +
+	"\x05Score\x12\x1f.cerberus.score.v1.ScoreRequest\x1a .cerberus.score.v1.ScoreResponse2c\n" +
+	"\fProofService\x12S\n" +
 	"\bGetProof\x12\".cerberus.score.v1.GetProofRequest\x1a#.cerberus.score.v1.GetProofResponseBIP\x01ZEgithub.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1;scorev1b\x06proto3"
 
 var (
@@ -1021,10 +1022,10 @@ var file_cerberus_score_v1_score_proto_depIdxs = []int32{
 	10, // 8: cerberus.score.v1.Explanation.reasons:type_name -> cerberus.score.v1.Reason
 	0,  // 9: cerberus.score.v1.ScoreService.Describe:input_type -> cerberus.score.v1.DescribeRequest
 	3,  // 10: cerberus.score.v1.ScoreService.Score:input_type -> cerberus.score.v1.ScoreRequest
-	6,  // 11: cerberus.score.v1.ScoreService.GetProof:input_type -> cerberus.score.v1.GetProofRequest
+	6,  // 11: cerberus.score.v1.ProofService.GetProof:input_type -> cerberus.score.v1.GetProofRequest
 	1,  // 12: cerberus.score.v1.ScoreService.Describe:output_type -> cerberus.score.v1.DescribeResponse
 	4,  // 13: cerberus.score.v1.ScoreService.Score:output_type -> cerberus.score.v1.ScoreResponse
-	7,  // 14: cerberus.score.v1.ScoreService.GetProof:output_type -> cerberus.score.v1.GetProofResponse
+	7,  // 14: cerberus.score.v1.ProofService.GetProof:output_type -> cerberus.score.v1.GetProofResponse
 	12, // [12:15] is the sub-list for method output_type
 	9,  // [9:12] is the sub-list for method input_type
 	9,  // [9:9] is the sub-list for extension type_name
@@ -1047,7 +1048,7 @@ func file_cerberus_score_v1_score_proto_init() {
 			NumEnums:      0,
 			NumMessages:   13,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_cerberus_score_v1_score_proto_goTypes,
 		DependencyIndexes: file_cerberus_score_v1_score_proto_depIdxs,

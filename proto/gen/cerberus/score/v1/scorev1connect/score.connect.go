@@ -23,6 +23,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// ScoreServiceName is the fully-qualified name of the ScoreService service.
 	ScoreServiceName = "cerberus.score.v1.ScoreService"
+	// ProofServiceName is the fully-qualified name of the ProofService service.
+	ProofServiceName = "cerberus.score.v1.ProofService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -37,8 +39,8 @@ const (
 	ScoreServiceDescribeProcedure = "/cerberus.score.v1.ScoreService/Describe"
 	// ScoreServiceScoreProcedure is the fully-qualified name of the ScoreService's Score RPC.
 	ScoreServiceScoreProcedure = "/cerberus.score.v1.ScoreService/Score"
-	// ScoreServiceGetProofProcedure is the fully-qualified name of the ScoreService's GetProof RPC.
-	ScoreServiceGetProofProcedure = "/cerberus.score.v1.ScoreService/GetProof"
+	// ProofServiceGetProofProcedure is the fully-qualified name of the ProofService's GetProof RPC.
+	ProofServiceGetProofProcedure = "/cerberus.score.v1.ProofService/GetProof"
 )
 
 // ScoreServiceClient is a client for the cerberus.score.v1.ScoreService service.
@@ -48,9 +50,6 @@ type ScoreServiceClient interface {
 	// Scores rows. A repeated call with the same "Idempotency-Key" header returns the rows that were
 	// paid for, and asks only about the others.
 	Score(context.Context, *v1.ScoreRequest) (*v1.ScoreResponse, error)
-	// Returns the proof of a result, if the server runs with --proofs. It needs the API key that asked
-	// for the result, and should follow within an hour. It costs nothing.
-	GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error)
 }
 
 // NewScoreServiceClient constructs a client for the cerberus.score.v1.ScoreService service. By
@@ -76,12 +75,6 @@ func NewScoreServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithSchema(scoreServiceMethods.ByName("Score")),
 			connect.WithClientOptions(opts...),
 		),
-		getProof: connect.NewClient[v1.GetProofRequest, v1.GetProofResponse](
-			httpClient,
-			baseURL+ScoreServiceGetProofProcedure,
-			connect.WithSchema(scoreServiceMethods.ByName("GetProof")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
@@ -89,7 +82,6 @@ func NewScoreServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 type scoreServiceClient struct {
 	describe *connect.Client[v1.DescribeRequest, v1.DescribeResponse]
 	score    *connect.Client[v1.ScoreRequest, v1.ScoreResponse]
-	getProof *connect.Client[v1.GetProofRequest, v1.GetProofResponse]
 }
 
 // Describe calls cerberus.score.v1.ScoreService.Describe.
@@ -110,15 +102,6 @@ func (c *scoreServiceClient) Score(ctx context.Context, req *v1.ScoreRequest) (*
 	return nil, err
 }
 
-// GetProof calls cerberus.score.v1.ScoreService.GetProof.
-func (c *scoreServiceClient) GetProof(ctx context.Context, req *v1.GetProofRequest) (*v1.GetProofResponse, error) {
-	response, err := c.getProof.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // ScoreServiceHandler is an implementation of the cerberus.score.v1.ScoreService service.
 type ScoreServiceHandler interface {
 	// Describes the served models. It costs nothing.
@@ -126,9 +109,6 @@ type ScoreServiceHandler interface {
 	// Scores rows. A repeated call with the same "Idempotency-Key" header returns the rows that were
 	// paid for, and asks only about the others.
 	Score(context.Context, *v1.ScoreRequest) (*v1.ScoreResponse, error)
-	// Returns the proof of a result, if the server runs with --proofs. It needs the API key that asked
-	// for the result, and should follow within an hour. It costs nothing.
-	GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error)
 }
 
 // NewScoreServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -150,20 +130,12 @@ func NewScoreServiceHandler(svc ScoreServiceHandler, opts ...connect.HandlerOpti
 		connect.WithSchema(scoreServiceMethods.ByName("Score")),
 		connect.WithHandlerOptions(opts...),
 	)
-	scoreServiceGetProofHandler := connect.NewUnaryHandlerSimple(
-		ScoreServiceGetProofProcedure,
-		svc.GetProof,
-		connect.WithSchema(scoreServiceMethods.ByName("GetProof")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/cerberus.score.v1.ScoreService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case ScoreServiceDescribeProcedure:
 			scoreServiceDescribeHandler.ServeHTTP(w, r)
 		case ScoreServiceScoreProcedure:
 			scoreServiceScoreHandler.ServeHTTP(w, r)
-		case ScoreServiceGetProofProcedure:
-			scoreServiceGetProofHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -181,6 +153,80 @@ func (UnimplementedScoreServiceHandler) Score(context.Context, *v1.ScoreRequest)
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("cerberus.score.v1.ScoreService.Score is not implemented"))
 }
 
-func (UnimplementedScoreServiceHandler) GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("cerberus.score.v1.ScoreService.GetProof is not implemented"))
+// ProofServiceClient is a client for the cerberus.score.v1.ProofService service.
+type ProofServiceClient interface {
+	// Returns the proof of a result. It needs the API key that asked for the result, and should follow
+	// within an hour. It costs nothing.
+	GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error)
+}
+
+// NewProofServiceClient constructs a client for the cerberus.score.v1.ProofService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewProofServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ProofServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	proofServiceMethods := v1.File_cerberus_score_v1_score_proto.Services().ByName("ProofService").Methods()
+	return &proofServiceClient{
+		getProof: connect.NewClient[v1.GetProofRequest, v1.GetProofResponse](
+			httpClient,
+			baseURL+ProofServiceGetProofProcedure,
+			connect.WithSchema(proofServiceMethods.ByName("GetProof")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// proofServiceClient implements ProofServiceClient.
+type proofServiceClient struct {
+	getProof *connect.Client[v1.GetProofRequest, v1.GetProofResponse]
+}
+
+// GetProof calls cerberus.score.v1.ProofService.GetProof.
+func (c *proofServiceClient) GetProof(ctx context.Context, req *v1.GetProofRequest) (*v1.GetProofResponse, error) {
+	response, err := c.getProof.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ProofServiceHandler is an implementation of the cerberus.score.v1.ProofService service.
+type ProofServiceHandler interface {
+	// Returns the proof of a result. It needs the API key that asked for the result, and should follow
+	// within an hour. It costs nothing.
+	GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error)
+}
+
+// NewProofServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewProofServiceHandler(svc ProofServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	proofServiceMethods := v1.File_cerberus_score_v1_score_proto.Services().ByName("ProofService").Methods()
+	proofServiceGetProofHandler := connect.NewUnaryHandlerSimple(
+		ProofServiceGetProofProcedure,
+		svc.GetProof,
+		connect.WithSchema(proofServiceMethods.ByName("GetProof")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/cerberus.score.v1.ProofService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case ProofServiceGetProofProcedure:
+			proofServiceGetProofHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedProofServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedProofServiceHandler struct{}
+
+func (UnimplementedProofServiceHandler) GetProof(context.Context, *v1.GetProofRequest) (*v1.GetProofResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("cerberus.score.v1.ProofService.GetProof is not implemented"))
 }
