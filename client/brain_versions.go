@@ -161,7 +161,8 @@ func (c *Client) noticeKeptSeal(ctx context.Context, named, kept *Seal) {
 	active := named.Name + "@" + named.Subject.String()
 	c.noticeOnce(ctx, kept.Subject, active, fmt.Sprintf("%s has a new active version; you stay with "+
 		"the pinned one, which is kept as %s until its author retires it. Review the new one with "+
-		"`cerberus brains %s`, then switch by its digest", named.Name, kept.Name, active))
+		"`cerberus brains %s`, then switch by its digest. If you use an offer's file, ask the vendor "+
+		"for a new one instead", named.Name, kept.Name, active))
 }
 
 // noticeOnce sends one notice for each pinned and active version, since a server looks its Brains

@@ -27,7 +27,7 @@ func (env *Env) addAdvice(c *cobra.Command) {
 			env.WaitGiven = c.Flags().Changed("wait")
 			c.SetContext(withStartupPass(c.Context(), env.command))
 
-			return adviseOnOffer(c, args, env.advise(c, args, run(c, args)))
+			return env.advise(c, args, run(c, args))
 		}
 	}
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/offer"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
@@ -137,24 +135,18 @@ func commandWith(ctx context.Context, flags []string) string {
 	return command
 }
 
-// adviseOnOffer adds a fix to the error of a command that has found no Brain under a name, if an
-// offer's file has that name.
-func adviseOnOffer(c *cobra.Command, args []string, err error) error {
-	notFound := gateway.IsUnknownBrain(err) || errors.Is(err, client.ErrNoSeal) ||
-		errors.Is(err, errNoNode)
-	if !notFound || c.Name() != "ask" && c.Name() != "serve" || !abi.ValidName(args[0]) {
-		return err
-	}
-
+// NoticeOfferName tells the user if a Brain's name is also that of an offer's file. That cannot
+// wait for an error, because the command would first wait for the default node.
+func (env *Env) NoticeOfferName(name string) error {
 	// Reading a pipe could block.
-	name := args[0]
-	if info, absent := os.Stat(name); absent != nil || !info.Mode().IsRegular() {
-		return err
+	info, absent := os.Stat(name)
+	if !abi.ValidName(name) || absent != nil || !info.Mode().IsRegular() {
+		return nil //nolint:nilerr // Most names are no file.
 	}
 	if _, invalid := offer.Read(name); invalid != nil {
-		return err
+		return nil //nolint:nilerr // It is some other file.
 	}
 
-	return fmt.Errorf("%w\n%s was taken for a name; to use the offer in that file, write %s", err, name,
-		display.ShellQuote("./"+name))
+	return env.NoticeLine(fmt.Sprintf("%s is taken for a name; to use the offer in that file, write %s",
+		name, display.ShellQuote("./"+name)))
 }

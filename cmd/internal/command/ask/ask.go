@@ -120,6 +120,10 @@ func connect(
 ) (_ *cli.Conn, ref string, _ error) {
 	ctx := c.Context()
 	if !offer.IsPath(arg) {
+		if err := env.NoticeOfferName(arg); err != nil {
+			return nil, "", err
+		}
+
 		conn, err := env.OpenReady(ctx)
 		return conn, arg, err
 	}

@@ -132,8 +132,10 @@ func savingMistake(data []byte) string {
 		return "the file has no content; if it is from GetProof, read the error in that reply"
 	case strings.HasPrefix(start, packInBase64):
 		return "the file is in base64; decode it with `base64 -d`"
-	case strings.HasPrefix(start, "{") && strings.Contains(start, packInBase64):
-		return "the file is a reply of GetProof; extract the bundle with `jq -r .bundle | base64 -d`"
+	case strings.Contains(start, `"`+packInBase64):
+		return "the file is JSON; extract the bundle from the reply with `jq -r .bundle | base64 -d`"
+	case strings.HasPrefix(start, "{"):
+		return "the file is JSON without a bundle; if it is from GetProof, read the error in that reply"
 	}
 	return ""
 }

@@ -27,9 +27,10 @@ func TestSavingMistakes(t *testing.T) {
 	null, _ := base64.StdEncoding.DecodeString("null")
 
 	for file, want := range map[string]string{
-		"":           "read the error",
-		string(null): "read the error",
-		encoded:      "decode it",
+		"":            "read the error",
+		string(null):  "read the error",
+		encoded:       "decode it",
+		`{"code":""}`: "read the error",
 		`{"task":"` + strings.Repeat("a", 64) + `", "bundle":"` + encoded + `"}`: "extract the bundle",
 	} {
 		if got := savingMistake([]byte(file)); !strings.Contains(got, want) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -41,8 +42,23 @@ func warnOfRemoval(c *cobra.Command, env *cli.Env, r seller.Removal) {
 		flags = append(flags, "--member", member.String())
 	}
 
+	var quotas []string
+	for account, questions := range r.Quotas {
+		holder := account.String()
+		if account.IsZero() {
+			holder = "anybody"
+		}
+		if questions > 0 {
+			quotas = append(quotas, fmt.Sprintf("--allow=%s=%d", holder, questions))
+		}
+	}
+	slices.Sort(quotas)
+
+	// The author has accepted these quotas before.
+	flags = slices.Concat(flags, quotas, []string{"--allow-copy"})
+
 	fmt.Fprintf(env.Err, "warning: %s is removed, although %s had quota left; their calls now fail. "+
-		"To undo this, add their quotas with --allow, and %s\n", w.Seal, losersText(w),
+		"To undo this, %s\n", w.Seal, losersText(w),
 		republishText(c, env, w, flags))
 }
 

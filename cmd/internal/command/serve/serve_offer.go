@@ -16,7 +16,7 @@ import (
 func (f *scoreFlags) readOffer(env *cli.Env, c *cobra.Command) (err error) {
 	names := f.config.Names
 	if !slices.ContainsFunc(names, offer.IsPath) {
-		return nil
+		return env.NoticeOfferName(names[0])
 	}
 	if len(names) > 1 {
 		return usage.Errorf("an offer must be the only argument, because it chooses the nodes and the " +

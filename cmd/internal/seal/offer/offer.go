@@ -1,7 +1,6 @@
 package offer
 
 import (
-	"bytes"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -11,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -143,13 +145,17 @@ func (o *Offer) text(signature identity.Signature) []byte {
 }
 
 // Parse reads the result of [Offer.Sign], and verifies the signature. It tolerates what mail and
-// editors do to a text: carriage returns before line breaks, and white space at the end.
+// editors do to a text: see [normalise].
 func Parse(text []byte) (*Offer, error) {
-	if len(text) > BytesMax || !bytes.HasPrefix(text, []byte(heading)) {
+	if len(text) > BytesMax {
 		return nil, ErrNoOffer
 	}
 
-	normal := strings.TrimSpace(strings.ReplaceAll(string(text), "\r\n", "\n"))
+	normal := normalise(text)
+	if !strings.HasPrefix(normal, heading) {
+		return nil, ErrNoOffer
+	}
+
 	lines := strings.Split(normal, "\n")
 	if found := strings.TrimPrefix(lines[0], heading); found != version {
 		return nil, fmt.Errorf("the offer has format %.20q, and this program reads format %s; upgrade "+
@@ -205,4 +211,19 @@ func (o *Offer) set(key, value string) {
 	case "last-day":
 		o.LastDay, _ = time.Parse(time.DateOnly, value)
 	}
+}
+
+// normalise removes a byte order mark, decodes the UTF-16 that it announces, and removes white space
+// around each line and around the text. No field begins or ends with any.
+func normalise(text []byte) string {
+	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+	if err != nil {
+		return ""
+	}
+
+	var normal strings.Builder
+	for line := range strings.Lines(string(decoded)) {
+		normal.WriteString(strings.TrimSpace(line) + "\n")
+	}
+	return strings.TrimSpace(normal.String())
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/text/encoding/unicode"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -90,6 +92,20 @@ func TestChangedOfferIsRefused(t *testing.T) {
 		changed := strings.Replace(text, change[0], change[1], 1)
 		if _, err := Parse([]byte(changed)); !errors.Is(err, ErrChanged) {
 			t.Errorf("%q to %q: got %v", change[0], change[1], err)
+		}
+	}
+}
+
+func TestOfferSurvivesMailAndEditors(t *testing.T) {
+	text := string(sample(t))
+	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
+	check(t, err)
+
+	for _, saved := range []string{
+		"\ufeff" + text, wide, "\n" + text, strings.ReplaceAll(text, "\n", " \r\n  "),
+	} {
+		if _, err := Parse([]byte(saved)); err != nil {
+			t.Errorf("%.30q: %v", saved, err)
 		}
 	}
 }
@@ -181,7 +197,7 @@ func FuzzParse(f *testing.F) {
 			}
 
 			body := o.body()
-			if !bytes.HasPrefix(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), body) {
+			if !strings.HasPrefix(normalise(text), string(body)) {
 				t.Fatalf("%q was read as %q", text, body)
 			}
 			if bytes.ContainsFunc(body, func(r rune) bool { return r > '~' || r < ' ' && r != '\n' }) {

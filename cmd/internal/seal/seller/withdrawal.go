@@ -27,10 +27,11 @@ type Withdrawal struct {
 type Removal struct {
 	// Unconfirmed is the result of [client.Client.RemoveSeal].
 	Unconfirmed []abi.Address
-	// Withdrawal is nil unless buyers have lost a model that they could still use. Members are then
-	// those of the removed seal.
+	// Withdrawal is nil unless buyers have lost a model that they could still use. Members and
+	// Quotas are then those of the removed seal. The zero address stands for the pool.
 	Withdrawal *Withdrawal
 	Members    []abi.Address
+	Quotas     map[abi.Address]uint64
 }
 
 // Remove removes a seal, and finds what its buyers lose.
@@ -44,6 +45,10 @@ func Remove(ctx context.Context, c *client.Client, name string) (Removal, error)
 			removed = s
 			r.Withdrawal = findWithdrawal(ctx, c, s, seals)
 		}
+	}
+
+	if r.Withdrawal != nil {
+		r.Quotas, _ = quotasOf(ctx, c, removed)
 	}
 
 	var err error
@@ -89,15 +94,10 @@ func findWithdrawal(
 // accountsWithQuota returns the other accounts that can still ask a seal of this author. The zero
 // address stands for the pool. The questions at an absent member count as not asked.
 func accountsWithQuota(ctx context.Context, c *client.Client, s *client.Seal) []abi.Address {
-	// The result only decides a warning, so a failure must not prevent the publication.
-	status, err := c.SealStatus(ctx, s.Name)
-	if err != nil || status.Problem != "" || status.Quotas == nil {
+	left, status := quotasOf(ctx, c, s)
+	if left == nil {
 		return nil
 	}
-
-	left := map[abi.Address]uint64{{}: status.Quotas.Anybody}
-	maps.Copy(left, status.Quotas.Accounts)
-	delete(left, s.Author)
 
 	spend := func(account abi.Address, asked uint64) { left[account] -= min(asked, left[account]) }
 	for _, report := range status.Reports {
@@ -109,6 +109,22 @@ func accountsWithQuota(ctx context.Context, c *client.Client, s *client.Seal) []
 
 	maps.DeleteFunc(left, func(_ abi.Address, questions uint64) bool { return questions == 0 })
 	return slices.Collect(maps.Keys(left))
+}
+
+// quotasOf returns the quotas of the other accounts and of the pool, or nil if they are unknown.
+// They only decide a warning, so a failure must not prevent a publication or a removal.
+func quotasOf(
+	ctx context.Context, c *client.Client, s *client.Seal,
+) (map[abi.Address]uint64, *client.SealStatus) {
+	status, err := c.SealStatus(ctx, s.Name)
+	if err != nil || status.Problem != "" || status.Quotas == nil {
+		return nil, nil
+	}
+
+	quotas := map[abi.Address]uint64{{}: status.Quotas.Anybody}
+	maps.Copy(quotas, status.Quotas.Accounts)
+	delete(quotas, s.Author)
+	return quotas, status
 }
 
 // archivedFile returns the name of a module in the home's archive, or "" if it cannot be found.
