@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
@@ -28,7 +29,7 @@ func (b *Brain) newSealedStream(
 		Renew:      func(ctx context.Context, begun bool) { source.renew(ctx, b.sealed.pinned, begun) },
 		CheckAlone: b.checkAlone, OneNode: b.sealed.oneNode,
 		Rows: table.Count, Together: table.Together, Memory: c.freeMemory(),
-		Journal: log, History: history, ProxyWait: &b.sealed.proxyWait,
+		Journal: log, History: history, ProxyWait: &b.sealed.proxyWait, Withdrawn: table.Withdrawn,
 	}
 	if controls != nil {
 		_, size := b.sealed.plans.BlockSize()
@@ -94,12 +95,42 @@ func (s *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (
 
 	return planned.Len(), func(ctx context.Context) ([]part, error) {
 		answers, err := planned.Run(ctx)
-		parts := make([]part, len(answers))
-		for i, answer := range answers {
-			parts[i] = func(ctx context.Context) ([]RowAnswer, error) { return s.open(ctx, answer) }
+
+		var parts []part
+		rest := offered[:planned.Len()]
+		for _, answer := range answers {
+			last := answer.Rows()[len(answer.Rows())-1].Index
+			n := 1 + slices.IndexFunc(rest, func(row exchange.Row) bool { return row.Index == last })
+			parts = append(parts, s.partFor(rest[:n], answer))
+			rest = rest[n:]
+		}
+		if err == nil {
+			parts = append(parts, skip(len(rest)))
 		}
 		return parts, err
 	}, nil
+}
+
+// partFor returns the part for some rows, of which those that an answer lacks were withdrawn.
+func (s *sealedStream) partFor(rows []exchange.Row, answer *exchange.Answer) part {
+	return func(ctx context.Context) ([]RowAnswer, error) {
+		opened, err := s.open(ctx, answer)
+		if err != nil {
+			return nil, err
+		}
+
+		answered, next := answer.Rows(), 0
+		all := make([]RowAnswer, len(rows))
+		for i, row := range rows {
+			if row.Index != answered[next].Index {
+				all[i].Err = ErrNotAsked
+				continue
+			}
+			all[i] = opened[next]
+			next++
+		}
+		return all, nil
+	}
 }
 
 // open returns the answers to the rows of a block.

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/members"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -51,6 +52,19 @@ func (s *Session) TogetherMin() int {
 		return b.sealed.plans.TogetherMin(s.exchange)
 	}
 	return 2
+}
+
+// BlockMin returns the fewest rows that a stream sends as one block or task, whose work hardly
+// depends on their number, or [math.MaxInt]. Garbled rows go together without forming such a block.
+func (s *Session) BlockMin() int {
+	switch sealed := s.brain.sealed; {
+	case sealed == nil || !sealed.garbles():
+		return s.TogetherMin()
+	case sealed.onlyGarbles():
+		return math.MaxInt
+	default:
+		return sealed.plans.BlockMin(s.exchange, face.GarbledSteps(sealed.garbled))
+	}
 }
 
 // Prepare generates and uploads the keys for the next streams, and pays nothing. Later calls do so

@@ -85,6 +85,14 @@ type Stream struct {
 	// It applies only with a Session and a Count of 1 to [FailoverRowsMax], and without a Journal or
 	// Controls.
 	Failover bool
+	// Withdrawn, if not nil, reports whether nobody needs the row with an index any more. It is called
+	// concurrently, for the last time just before the row's payment is signed, and must not change its
+	// result back to false. A withdrawn row that was not paid for gets [ErrNotAsked], and the stream
+	// continues. A public Brain's task is dropped only if all of its rows are withdrawn.
+	//
+	// Nodes notice a withdrawal, so it must not depend on an answer. It excludes a Journal, Controls
+	// and language Brains.
+	Withdrawn func(index int) bool
 }
 
 // FailoverRowsMax is the most rows of a [Stream] with failover.
@@ -127,6 +135,9 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	if err := b.unlessShareable("a journal"); err != nil && table.Journal != "" {
 		return err
 	}
+	if table.Withdrawn != nil && (table.Journal != "" || table.Controls != nil || b.language != nil) {
+		return fmt.Errorf("%w: Withdrawn excludes a Journal, Controls and language Brains", ErrUsage)
+	}
 	table.Session.noteStream(table.Count)
 
 	s := &stream{Stream: table, brain: b, decoding: ctxmutex.NewCounting(goruntime.GOMAXPROCS(0))}
@@ -145,7 +156,7 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	} else {
 		s.planner = &publicStream{
 			brain: b, together: table.Together, journal: log, unconfirmed: make(map[int][]byte),
-			store: log.StoreID(),
+			store: log.StoreID(), withdrawn: table.Withdrawn,
 		}
 	}
 	pool := newWarmPool()

@@ -19,6 +19,8 @@ type publicStream struct {
 	journal  *journal.Journal
 	// store is the result of [journal.Journal.StoreID].
 	store string
+	// withdrawn is [Stream.Withdrawn].
+	withdrawn func(index int) bool
 
 	mu sync.Mutex
 	// unconfirmed has the tasks that the journal may still need, by the index of their first row.
@@ -60,7 +62,10 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 	entry, n, found := p.journal.Find(len(rows), func(i int) int { return rows[i].index })
 	requests, first := requestsOf(rows[:n]), rows[0]
 	return n, func(ctx context.Context) ([]part, error) {
-		b, o := p.brain, taskOptions{many: places > 1, nonce: entry.Nonce}
+		if p.allWithdrawn(rows[:n]) {
+			return []part{skip(n)}, nil
+		}
+		b, o := p.payingFor(rows[:n]), taskOptions{many: places > 1, nonce: entry.Nonce}
 		var task *finishedTask
 		var err error
 		lost, lostPrice := entry.Lost, entry.LostPrice
@@ -83,6 +88,9 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 			if o.nonce = entry.Nonce; err == nil {
 				task, err = b.runTask(ctx, requests, first.args, o)
 			}
+		}
+		if errors.Is(err, errWithdrawn) {
+			return []part{skip(n)}, nil
 		}
 		if err != nil {
 			return nil, err

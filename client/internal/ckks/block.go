@@ -27,14 +27,15 @@ func (p blockProtocol) Limits() exchange.Limits {
 
 // Cost is the same however few rows a block has. The face states it as the number of single rows
 // from which on a block is cheaper, and members refuse smaller blocks.
-func (p blockProtocol) Cost(int) float64 {
-	m := p.cfg.Module
+func (p blockProtocol) Cost(int) float64 { return p.cfg.Module.blockCost() }
+
+func (m *Module) blockCost() float64 {
 	if m.row == nil {
 		return float64(max(1, m.block.face.CallSteps()))
 	}
 
 	least, _ := m.BlockSize()
-	return breakEven(rowProtocol(p).Cost(1), max(2, least))
+	return breakEven(m.rowCost(), max(2, least))
 }
 
 // breakEven returns the cost of a call that is cheaper than a number of rows at another cost, but

@@ -155,6 +155,20 @@ func (m *Module) TogetherMin(s *exchange.Session) int {
 	}
 }
 
+// BlockMin is like TogetherMin, if another protocol can also answer each row in some steps.
+func (m *Module) BlockMin(s *exchange.Session, rowSteps int64) int {
+	least := m.TogetherMin(s)
+	if least == math.MaxInt {
+		return least
+	}
+
+	rows := int(m.blockCost()/float64(rowSteps)) + 1
+	if _, most := m.BlockSize(); rows > most {
+		return math.MaxInt
+	}
+	return max(least, rows)
+}
+
 // LargestErrors returns the largest error that any Plan states for each output.
 func (m *Module) LargestErrors(analysis about.Analysis) map[string]float64 {
 	bounds := make(map[string]float64)

@@ -37,7 +37,9 @@ func encryptionBytes(f *face.Face) int64 {
 	return unpacked*min(f.UploadBytes(), 128<<20) + f.UploadBytes()
 }
 
-func (p rowProtocol) Cost(int) float64 { return float64(max(1, p.cfg.Module.row.face.CallSteps())) }
+func (p rowProtocol) Cost(int) float64 { return p.cfg.Module.rowCost() }
+
+func (m *Module) rowCost() float64 { return float64(max(1, m.row.face.CallSteps())) }
 
 func (rowProtocol) Check(abi.Address, *cerberusv1.GetQuotaResponse) error { return nil }
 

@@ -25,6 +25,10 @@
 // A table waits for the member that it has paid. A short call of a server pays another one instead:
 // failover.go replaces the level "member", and watch.go decides when a call moves.
 //
+// # Callers that leave
+//
+// A server withdraws the rows of a caller that has left. withdraw.go keeps them unpaid.
+//
 // # Guarantees
 //
 // The simulation in this package's tests injects faults at every step, and checks that
@@ -35,7 +39,7 @@
 //   - different scores cause the same calls, unless a control fails.
 //
 // With failover, it also checks that all vouchers together exceed the answered rows by no more than
-// the reported losses.
+// the reported losses, and that no voucher is signed for a withdrawn row, also under overload.
 //
 // # Adding a protocol
 //

@@ -27,8 +27,7 @@ import (
 func (s *Stream) failsOver() bool { return s.cfg.Roster != nil }
 
 // buyWithFailover is [flight.buy] for a stream with failover.
-func (f *flight) buyWithFailover(ctx context.Context) error {
-	s := f.stream
+func (f *flight) buyWithFailover(ctx context.Context, demand members.Demand) error {
 	send := func(watched context.Context, w *watch) (*cerberusv1.RunResponse, error) {
 		to := &w.attempt.Call
 		if err := f.resize(ctx, to.Count); err != nil {
@@ -48,7 +47,7 @@ func (f *flight) buyWithFailover(ctx context.Context) error {
 		return resp, err
 	}
 
-	_, err := f.failOver(ctx, s.demand(f.round, f.protocol, f.Questions), send)
+	_, err := f.failOver(ctx, demand, send)
 	return err
 }
 

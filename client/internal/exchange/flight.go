@@ -96,6 +96,9 @@ func (f *flight) run(ctx context.Context) (SignedAnswer, error) {
 	if f.Resumed && f.payment.state == unpaid {
 		return SignedAnswer{}, errReplan
 	}
+	if err := f.checkWanted(); err != nil {
+		return SignedAnswer{}, err
+	}
 	f.payment.warn(ctx)
 
 	if err := f.prepare(ctx); err != nil {
@@ -202,6 +205,9 @@ func (f *flight) send(ctx context.Context) (SignedAnswer, error) {
 		switch {
 		case err == nil, errors.Is(err, errReplan):
 			return answer, err
+		case errors.Is(err, errWithdrawn):
+			f.payment.forfeitUnanswered()
+			return SignedAnswer{}, errWithdrawn
 		case errors.Is(err, base.ErrVerification), errors.As(err, new(resizeError)):
 			return SignedAnswer{}, f.explain(ctx, err)
 		case renewals < s.cfg.Policy.Renewals && s.renew(ctx, f.round, err):

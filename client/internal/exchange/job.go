@@ -13,7 +13,8 @@ import (
 // A Job gets the answers to consecutive rows. That usually takes one block, but a member may answer
 // only the first rows, and a failed block may be replaced.
 type Job struct {
-	rows  []Row
+	rows []Row
+	// first is nil if all rows were withdrawn.
 	first *flight
 	// partial ends the job with its first answer.
 	partial bool
@@ -23,19 +24,36 @@ type Job struct {
 func (j *Job) Len() int { return len(j.rows) }
 
 // Run makes all calls of the job. It must be called once, and may run concurrently with other jobs.
-// With an error, the answers cover only the first rows.
-func (j *Job) Run(ctx context.Context) (answers []*Answer, err error) {
+// The answers omit the rows that were withdrawn. With an error, they cover only the first rows.
+func (j *Job) Run(ctx context.Context) ([]*Answer, error) {
+	if j.first == nil {
+		return nil, nil
+	}
+
+	s := j.first.stream
+	finish := s.throttle.start(s.cfg.Env.Now)
+	answers, err := j.run(ctx)
+	finish(len(answers))
+
+	if errors.Is(err, errWithdrawn) {
+		return answers, nil
+	}
+	return answers, err
+}
+
+// run is Run, but returns errWithdrawn if none of the remaining rows is wanted.
+func (j *Job) run(ctx context.Context) (answers []*Answer, err error) {
 	f, rows := j.first, j.rows
 	s := f.stream
 	j.first = nil // If it is replaced, its encoded rows must not stay in memory.
 
 	for {
 		signed, err := f.run(ctx)
-		if errors.Is(err, errReplan) {
-			if f, err = s.planNew(ctx, rows, f.payment, false); err != nil {
+		if errors.Is(err, errReplan) || errors.Is(err, errWithdrawn) {
+			rows = s.wanted(rows)
+			if f, err = f.successor(ctx, rows); err != nil {
 				return answers, err
 			}
-			f.Repeated = true
 			continue
 		}
 		if err != nil {
@@ -61,6 +79,19 @@ func (j *Job) Run(ctx context.Context) (answers []*Answer, err error) {
 	}
 }
 
+// successor plans the block that replaces one without an answer.
+func (f *flight) successor(ctx context.Context, rows []Row) (*flight, error) {
+	next, err := f.stream.planNew(ctx, rows, f.payment, false)
+	if err != nil {
+		return nil, err
+	}
+
+	// A slow member makes callers leave. That must not earn it another move, and so another payment.
+	next.hurried = f.hurried
+	next.Repeated = true
+	return next, nil
+}
+
 // An Answer is the paid and signed answer to a block.
 type Answer struct {
 	flight  *flight
@@ -83,6 +114,9 @@ type Outcome struct {
 
 // len returns the number of answered rows.
 func (a *Answer) len() int { return min(len(a.flight.Rows), a.flight.Questions) }
+
+// Rows returns the answered rows.
+func (a *Answer) Rows() []Row { return a.flight.Rows[:a.len()] }
 
 // Open opens the answer. It makes no call, and its duration must not delay one.
 func (a *Answer) Open(ctx context.Context) (*Outcome, error) {

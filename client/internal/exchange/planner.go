@@ -42,12 +42,17 @@ func (s *Stream) planBlock(ctx context.Context, rows []Row, busy bool) (*flight,
 }
 
 // planNew plans a block for the first of some rows, which inherits the losses of an earlier
-// payment. Before the stream has begun, an absent member is an error at once.
+// payment. Before the stream has begun, an absent member is an error at once. It returns
+// errWithdrawn as soon as none of the rows is wanted.
 func (s *Stream) planNew(
 	ctx context.Context, rows []Row, earlier *payment, busy bool,
 ) (*flight, error) {
 	backoff := s.newBackoff()
 	for renewals := 0; ; {
+		if len(s.wanted(rows)) == 0 {
+			return nil, errWithdrawn
+		}
+
 		p := &planner{Stream: s, round: s.newRound(), busy: busy}
 		f, err := p.plan(ctx, rows)
 		if err == nil {

@@ -69,9 +69,15 @@ func (e resizeError) Unwrap() error { return e.error }
 // buy pays the members in turn until one answers.
 func (f *flight) buy(ctx context.Context) error {
 	s := f.stream
+	if err := f.checkWanted(); err != nil {
+		return err // During an outage, no payment is reached that would notice it.
+	}
+	demand := s.demand(f.round, f.protocol, f.Questions)
+	demand.Confirm = f.checkWanted
+
 	s.cfg.Env.Emit(ctx, base.Event{Phase: "task running", Detail: f.Estimate})
 	if s.failsOver() {
-		return f.buyWithFailover(ctx)
+		return f.buyWithFailover(ctx, demand)
 	}
 
 	var (
@@ -89,7 +95,7 @@ func (f *flight) buy(ctx context.Context) error {
 		return err
 	}
 
-	if _, err := f.round.Ask(ctx, s.demand(f.round, f.protocol, f.Questions), send); err != nil {
+	if _, err := f.round.Ask(ctx, demand, send); err != nil {
 		return err
 	}
 	if resizeErr != nil {

@@ -75,6 +75,7 @@ var faults = []*fault{
 	{name: "busy", steps: runs, before: refuse("busy"), harmless: true},
 	{name: "no credit", steps: []step{stepPay}, before: refuse("session_limit"), harmless: true},
 	{name: "pending", steps: runs, after: fail(errPending), harmless: true},
+	{name: "overload", steps: runs, before: overloadFor(12 * time.Second), harmless: true},
 	{name: "keys revoked", steps: runs, after: refuse(base.UnknownBlob), harmless: true},
 	{name: "holders away", steps: runs, after: refuse(base.HoldersAway), harmless: true},
 	{name: "fails uncounted", steps: runs, before: refuse(base.BrainFailed)},
@@ -157,6 +158,14 @@ func stopFor(d time.Duration) action {
 		m.nonce++
 		m.backAt = time.Now().Add(d)
 		return errReset
+	}
+}
+
+// overloadFor makes a member count its calls, but keep them pending.
+func overloadFor(d time.Duration) action {
+	return func(_ *world, m *member) error {
+		m.overloadedUntil = time.Now().Add(d)
+		return nil
 	}
 }
 

@@ -33,9 +33,9 @@ type member struct {
 	world   *world
 	number  int
 	address abi.Address
-	// backAt is the end of its absence.
-	backAt time.Time
-	lie    lie
+	// backAt is the end of its absence, and overloadedUntil that of an overload.
+	backAt, overloadedUntil time.Time
+	lie                     lie
 	// nonce is that of its stored answers, and changes when it loses them.
 	nonce byte
 
@@ -152,6 +152,9 @@ func (m *member) Run(
 		req.GetRows(), req.GetPart(), req.GetSignatureOnly(), proto.Size(req))
 	err = m.world.do(stepRun, m, detail, func() (err error) {
 		resp, err = m.run(req)
+		if err == nil && time.Now().Before(m.overloadedUntil) {
+			return errPending
+		}
 		return err
 	})
 

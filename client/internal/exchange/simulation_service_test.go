@@ -47,6 +47,8 @@ type service struct {
 
 	calls, answered, lost, overdue int
 	longest                        time.Duration
+	// asked counts all rows, and received those that have found their callers in [service.callFor].
+	asked, received int
 }
 
 // runService calls use with a new service, and then checks that the members could charge no more
@@ -166,18 +168,25 @@ func (s *service) dial(_ context.Context, address abi.Address) (*transport.Membe
 	return &transport.MemberConn{Calls: m, Vouchers: m}, nil
 }
 
+// newRows returns the rows of a new call.
+func (s *service) newRows(n int) []exchange.Row {
+	defer s.lock()()
+	s.calls++
+
+	rows := make([]exchange.Row, n)
+	for i := range rows {
+		index := s.asked % noRow
+		s.asked++
+		rows[i] = exchange.Row{Index: index, Request: s.value(index)}
+		delete(s.paidRows, index)
+		delete(s.unwanted, index)
+	}
+	return rows
+}
+
 // call asks about the scenario's number of rows, and checks their scores.
 func (s *service) call() error {
-	rows := make([]exchange.Row, s.rows)
-	s.change(func() {
-		for i := range rows {
-			index := (s.calls*s.rows + i) % noRow
-			rows[i] = exchange.Row{Index: index, Request: s.value(index)}
-			delete(s.paidRows, index)
-		}
-		s.calls++
-	})
-
+	rows := s.newRows(s.rows)
 	ctx, began := s.t.Context(), time.Now()
 	defer s.change(func() { s.longest = max(s.longest, time.Since(began)) })
 	stream := exchange.NewStream(s.cfg)
@@ -270,6 +279,9 @@ type liveMember struct {
 	// thawAt is the end of a freeze, and delay the duration of a run.
 	thawAt time.Time
 	delay  time.Duration
+	// With oneCore, runs wait for each other, and the last one ends at coreFreeAt.
+	oneCore    bool
+	coreFreeAt time.Time
 	// sendTime is how long an answer occupies the member's link, which is busy until linkFreeAt.
 	sendTime   time.Duration
 	linkFreeAt time.Time
@@ -470,7 +482,11 @@ func (m *liveMember) findRun(req *cerberusv1.RunRequest) (string, *liveRun) {
 
 	id := fmt.Sprint(digestOf(req), req.GetSignatureOnly(), string(req.GetNonce()))
 	if m.runs[id] == nil {
-		m.runs[id] = &liveRun{req: req, endsAt: time.Now().Add(m.delay)}
+		if !m.oneCore || m.coreFreeAt.Before(time.Now()) {
+			m.coreFreeAt = time.Now()
+		}
+		m.coreFreeAt = m.coreFreeAt.Add(m.delay)
+		m.runs[id] = &liveRun{req: req, endsAt: m.coreFreeAt}
 	}
 	return id, m.runs[id]
 }

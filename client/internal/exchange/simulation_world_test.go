@@ -82,6 +82,8 @@ type books struct {
 	// rows that warnings have announced.
 	paidRows       map[int]bool
 	repaid, warned int
+	// unwanted has the rows that had been withdrawn when the latest voucher of their call was signed.
+	unwanted map[int]bool
 	// reported sums the costs of the delivered rows.
 	reported members.Cost
 	// signatures has the members that have signed each answer to each question.
@@ -97,6 +99,7 @@ func newWorld(t *testing.T, s scenario, faults schedule) *world {
 
 	w := &world{scenario: s, t: t, schedule: faults, price: 100_000, invalid: make(map[int]bool)}
 	w.paidRows = make(map[int]bool)
+	w.unwanted = make(map[int]bool)
 	w.signatures = make(map[[2]abi.Digest]map[int]bool)
 
 	var list []abi.Address
@@ -184,6 +187,9 @@ func (w *world) noteCharge(req *cerberusv1.RunRequest, rows []int, amount typed.
 	w.charged += amount
 
 	for _, row := range rows {
+		if w.unwanted[row] {
+			w.errorf("row %d was paid for after its withdrawal", row)
+		}
 		if w.paidRows[row] {
 			w.repaid++
 		}

@@ -59,6 +59,9 @@ type Config struct {
 	// ProxyWait is shared by the streams of a Brain. It holds the duration for which a proxy lets
 	// members hold a request, once one has timed out.
 	ProxyWait *atomic.Int64
+	// Withdrawn reports whether the row with an index must no longer be paid for: see withdraw.go. It
+	// excludes a Journal and Controls.
+	Withdrawn func(index int) bool
 }
 
 // A Stream sends the rows of a table to the members of a seal. A single question is a stream of one
@@ -80,6 +83,8 @@ type Stream struct {
 	pool    *members.Pool
 	load    load
 	history *History
+	// throttle applies only if rows can be withdrawn.
+	throttle throttle
 	// preparing bounds the blocks that are encrypted or uploaded at once.
 	preparing ctxmutex.Mutex
 	// proven is set when a block has been answered, and inBulk while the latest block has a
@@ -155,6 +160,8 @@ func (s *Stream) Window() int {
 		return 1
 	case s.inBulk.Load():
 		return s.width + 1
+	case s.cfg.Withdrawn != nil:
+		return min(2*s.width+1, s.throttle.jobsMax())
 	default:
 		return 2*s.width + 1
 	}
@@ -206,6 +213,9 @@ func (s *Stream) Plan(ctx context.Context, rows []Row, busy bool) (*Job, error) 
 	}
 
 	f, err := s.planBlock(ctx, rows, busy)
+	if errors.Is(err, errWithdrawn) {
+		return &Job{rows: rows}, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -224,6 +234,7 @@ func (s *Stream) Plan(ctx context.Context, rows []Row, busy bool) (*Job, error) 
 }
 
 // AskBlock has the first of some rows answered, and as many of the others as one block can take.
+// The stream must not have [Config.Withdrawn].
 func (s *Stream) AskBlock(ctx context.Context, rows []Row) (*Answer, error) {
 	f, err := s.planBlock(ctx, rows, false)
 	if err != nil {

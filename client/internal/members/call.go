@@ -174,6 +174,9 @@ func (r *Round) pay(ctx context.Context, m *Member, d Demand) (*Call, error) {
 	if count < uint64(d.Least) || m.Failure != nil {
 		return nil, errNextMember
 	}
+	if err := d.confirm(); err != nil {
+		return nil, err
+	}
 
 	call := &Call{Member: m.Address, Client: m.Conn.Calls, Header: r.header(m.Address)}
 	if r.Brain != 0 {

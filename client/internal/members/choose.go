@@ -57,6 +57,15 @@ type Demand struct {
 	Patient bool
 	// Check, if not nil, returns the reason why a member that was reached cannot take the call.
 	Check func(*Member) error
+	// Confirm, if not nil, is called just before the call is paid for. Its error ends the call.
+	Confirm func() error
+}
+
+func (d Demand) confirm() error {
+	if d.Confirm == nil {
+		return nil
+	}
+	return d.Confirm()
 }
 
 // Choose returns the first of some members that is present, and can take a call of the least size.

@@ -148,6 +148,9 @@ func (a *Attempt) Pay(
 ) error {
 	r, m := a.round, a.member
 	if r.Brain == 0 {
+		if err := d.confirm(); err != nil {
+			return err
+		}
 		a.Count = int(a.taken)
 		a.Signed = a.Count
 		return nil
@@ -171,7 +174,7 @@ func (a *Attempt) Pay(
 			if a.epoch, err = r.admit(m.Address, a.use); err != nil {
 				return errNextMember
 			}
-			return nil
+			return d.confirm()
 		},
 	})
 

@@ -3,6 +3,7 @@ package members
 import (
 	"cmp"
 	"io"
+	"math"
 	"math/rand/v2" //nolint:depguard // Its ChaCha8 is seeded from the client's source.
 	"slices"
 
@@ -82,8 +83,9 @@ func (r *Roster) ranks(list []abi.Address) map[abi.Address]int {
 //
 // A weight is the member's remaining share, or the median if that is unknown. Members state their
 // own shares, so it is capped at a multiple of the median, or else a dishonest one could attract
-// every call. It is then divided by one more than the questions that the member is answering. Under
-// heavy load, pure chance would leave some members idle while calls queue at others.
+// every call. It is then divided by the cube of one more than the questions that the member is
+// answering. A server has only a few calls under way for each slow member, so a gentler rule would
+// leave some members idle while calls queue at others.
 func (r *Roster) weights(list []abi.Address, record abi.Digest) []uint64 {
 	known := func(p *peer) bool { return p.offer != nil && p.record == record }
 
@@ -100,6 +102,13 @@ func (r *Roster) weights(list []abi.Address, record abi.Digest) []uint64 {
 		median = shares[(len(shares)-1)/2]
 	}
 
+	// Loads count relative to the lowest, so that rounding does not make all weights equal.
+	load := func(p *peer) float64 { return float64(1 + p.taken[Answer] - p.finished[Answer]) }
+	lowest := math.Inf(1)
+	for _, member := range list {
+		lowest = min(lowest, load(r.peers[member]))
+	}
+
 	weights := make([]uint64, len(list))
 	for i, member := range list {
 		p := r.peers[member]
@@ -108,8 +117,8 @@ func (r *Roster) weights(list []abi.Address, record abi.Digest) []uint64 {
 			share = min(p.left[Answer], weightFactor*median)
 		}
 
-		inFlight := p.taken[Answer] - p.finished[Answer]
-		weights[i] = (share + inFlight) / (1 + inFlight)
+		ratio := lowest / load(p)
+		weights[i] = uint64(math.Ceil(float64(share) * ratio * ratio * ratio))
 	}
 	return weights
 }
