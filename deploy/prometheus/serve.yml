@@ -43,6 +43,17 @@ groups:
           summary: "Over 1% of the calls to {{ $labels.job }} fail"
           description: The servers' logs have the causes.
 
+      - alert: CerberusServeHangups
+        expr: >-
+          sum by (job) (rate(cerberus_serve_responses_total{route=~"score|invocations",code="canceled"}[5m]))
+          / sum by (job) (rate(cerberus_serve_responses_total{route=~"score|invocations"}[5m])) > 0.05
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Over 5% of the callers of {{ $labels.job }} leave without an answer"
+          description: >-
+            Their timeouts are shorter than the latency. Set --queue-timeout, or add capacity.
+
       - alert: CerberusServeBadRequests
         expr: >-
           sum by (job) (rate(cerberus_serve_responses_total{route=~"score|invocations",
@@ -71,6 +82,18 @@ groups:
           summary: "Payments for {{ $labels.model }} have bought no answer"
           description: >-
             A member or a replica failed during a call. The log has each amount and cause.
+
+      - alert: CerberusServeAbandonedRows
+        expr: >-
+          sum by (job, model) (rate(cerberus_serve_abandoned_rows_total[15m]))
+          / sum by (job, model) (rate(cerberus_serve_rows_total[15m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 5% of the paid rows of {{ $labels.model }} came after their callers had left"
+          description: >-
+            Only those with the label stored="true" can still be fetched. Set --queue-timeout, have
+            callers state their deadlines, or let them wait longer.
 
       - alert: CerberusServeMemberLost
         expr: >-

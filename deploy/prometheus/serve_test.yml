@@ -54,6 +54,21 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="CerberusServeErrors"}', value: 1}]
 
+  - name: CerberusServeHangups
+    interval: 1m
+    input_series:
+      - series: cerberus_serve_responses_total{job="scoring",instance="a",route="invocations",code="ok"}
+        values: 0+600x70 42000+0x50
+      - series: cerberus_serve_responses_total{job="scoring",instance="a",route="invocations",code="canceled"}
+        values: 0+6x70 1020+600x50
+      - series: cerberus_serve_responses_total{job="scoring",instance="a",route="health",code="canceled"}
+        values: 0+60x120
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 110m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusServeHangups"}', value: 1}]
+
   - name: CerberusServeBadRequests
     interval: 1m
     input_series:
@@ -92,6 +107,21 @@ tests:
       - eval_time: 110m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="CerberusServeLosses"}', value: 1}]
+
+  - name: CerberusServeAbandonedRows
+    interval: 1m
+    input_series:
+      - series: cerberus_serve_rows_total{job="scoring",instance="a",model="risk"}
+        values: 0+100x120
+      - series: cerberus_serve_abandoned_rows_total{job="scoring",instance="a",model="risk",stored="false"}
+        values: 0+1x70 74+4x50
+      - series: cerberus_serve_abandoned_rows_total{job="scoring",instance="a",model="risk",stored="true"}
+        values: 0+0x70 4+4x50
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 110m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusServeAbandonedRows"}', value: 1}]
 
   - name: CerberusServeMemberLost
     interval: 1m

@@ -1,11 +1,14 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/admission"
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
@@ -23,8 +26,9 @@ type batch struct {
 	callers map[*waiter]bool
 	// unanswered counts the rows of the open calls.
 	unanswered int
-	// overdue means that a member has held the batch up.
-	overdue bool
+	// ticket is its place in the window of gauge. It is overdue if a member has held the batch up.
+	gauge  gauge
+	ticket *admission.Ticket
 }
 
 // remove notes that a call no longer waits. It may be repeated.
@@ -51,14 +55,14 @@ func (s *queues) start(q *queue, l *lane, b *batch) {
 	go func() {
 		defer s.leave(q)
 		defer cancel(nil)
-		err := s.send(ctx, q, b)
+		answered, err := s.send(ctx, q, b)
 
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if err == nil {
+		if err == nil && answered > 0 { // A withdrawn batch says nothing about the members.
 			q.breaker = breaker{}
 		}
-		l.end(b)
+		l.end(clock.System(), b, answered)
 		s.finish(q, b, len(b.open))
 	}()
 }
@@ -67,7 +71,7 @@ func (s *queues) start(q *queue, l *lane, b *batch) {
 func (s *queues) markOverdue(q *queue, b *batch) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	b.overdue = true
+	b.ticket.Overdue = true
 	s.dispatch(q)
 }
 
@@ -99,9 +103,9 @@ func (s *queues) finishAnswered(q *queue, b *batch) {
 	s.finish(q, b, n)
 }
 
-// send asks about the rows of a batch, and sets the outcomes of its calls. After a failure, the
-// payments that bought no answer are divided among the rows without one.
-func (s *queues) send(ctx context.Context, q *queue, sent *batch) error {
+// send asks about the rows of a batch, sets the outcomes of its calls, and returns the number of
+// answered rows. The payments that bought no answer are divided among the rows without one.
+func (s *queues) send(ctx context.Context, q *queue, sent *batch) (answered int, _ error) {
 	calls := sent.open
 	b := calls[0].paying
 	r := sent.reservation
@@ -123,6 +127,7 @@ func (s *queues) send(ctx context.Context, q *queue, sent *batch) error {
 	stream := streamOf(sent.together, calls...)
 	stream.Session = q.session
 	stream.Failover = calls[0].failover
+	stream.Withdrawn = withdrawals(calls)
 	stream.OnAnswers = func(next []client.RowAnswer) error {
 		rest = rest[copy(rest, next):]
 		if q.garbledRows > 0 {
@@ -145,6 +150,7 @@ func (s *queues) send(ctx context.Context, q *queue, sent *batch) error {
 			price, _ := parsePrice(a.Cost.Price) // The client has checked the price.
 			booked += price
 			unasked--
+			answered++
 		}
 	}
 
@@ -156,7 +162,7 @@ func (s *queues) send(ctx context.Context, q *queue, sent *batch) error {
 				continue
 			}
 
-			w.err = err
+			w.err = cmp.Or(err, ErrStopped)
 			lost := (paid - min(paid, booked)) / typed.Amount(unasked)
 			booked += lost
 			unasked--
@@ -165,7 +171,23 @@ func (s *queues) send(ctx context.Context, q *queue, sent *batch) error {
 			}
 		}
 	}
-	return err
+	return answered, err
+}
+
+// withdrawals returns [client.Stream.Withdrawn] for the rows of some calls, or nil if all of them
+// are wanted in any case.
+func withdrawals(calls []*waiter) func(int) bool {
+	if !slices.ContainsFunc(calls, func(w *waiter) bool { return w.caller.canWithdraw() }) {
+		return nil
+	}
+
+	var callers []*Caller
+	for _, w := range calls {
+		for range w.rows {
+			callers = append(callers, &w.caller)
+		}
+	}
+	return func(index int) bool { return callers[index].hasWithdrawn() }
 }
 
 // streamOf returns the rows of some calls as a stream without callbacks.

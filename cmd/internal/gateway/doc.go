@@ -19,6 +19,9 @@
 // close its client before it prints. Only [Gateway.Chat], which serves programs, cancels a running
 // answer when its context ends.
 //
+// The bounds and refusals of admission.go use the times at which batches end. Those include the
+// padded opening of the answers, but nothing that a front end then does with them.
+//
 // # Budget
 //
 // The budget is the most that one Gateway may spend; by default it is zero. A call reserves its

@@ -81,7 +81,7 @@ func TestGarbledCallReturnsBeforeItsBatch(t *testing.T) {
 		done := make(chan error, 1)
 		rows := slices.Repeat([]client.Row{{Request: []byte(`{"x":0}`)}}, count)
 		go func() {
-			answers, err := g.AskShared(t.Context(), "risk", rows, nil)
+			answers, err := g.AskShared(t.Context(), "risk", rows, gateway.Caller{})
 			for _, a := range answers {
 				err = errors.Join(err, a.Err)
 			}

@@ -3,6 +3,9 @@ package gateway
 import (
 	"math"
 	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/internal/admission"
 )
 
 const (
@@ -30,15 +33,24 @@ const (
 // takes all waiting rows, because the stream may find that a block is faster for them, or that the
 // members decline to garble.
 //
+// Those bounds suit fast members on a fast link. A server's short calls to a seal are also bounded
+// by what is delivered, so that the rest waits here, unpaid: see admission.go.
+//
 // A call whose proofs can be passed on is a batch of its own, because a bundle has the ciphertexts
 // of all rows of its task. Such batches run side by side, so that the node proves them together.
 //
 // Batches depend only on when calls arrive and leave, on their numbers of valid rows, on the
 // members' availability, and on when earlier rows are decoded, which is padded. They never depend
-// on an answer.
+// on an answer, and neither do refusals.
 type lane struct {
 	waiting []*waiter
 	running []*batch
+
+	// Rows and blocks have a window each, because no fixed ratio relates their costs.
+	rows, blocks admission.Window
+	// waitingSince is the time at which a call last found no other waiting.
+	waitingSince time.Time
+	arrivals     arrivals
 }
 
 // A capacity describes the Brain and the members behind a lane.
@@ -49,6 +61,18 @@ type capacity struct {
 	togetherMin int
 	// garbledRows is the most rows of one garbled request, or 0 if the Brain uses none.
 	garbledRows int
+	// blockMin is [client.Session.BlockMin], and blockRows the most rows of a block or a task.
+	blockMin, blockRows int
+}
+
+// advance returns the batches that start now. It refuses the calls in them that would be late.
+func (l *lane) advance(now time.Time, c capacity) (started []*batch) {
+	for n, together := l.nextBatch(c); n > 0; n, together = l.nextBatch(c) {
+		if !l.shedLate(now, c, n) {
+			started = append(started, l.take(now, c, n, together))
+		}
+	}
+	return started
 }
 
 // nextBatch returns the number of waiting calls that may start now, and whether their rows go
@@ -66,14 +90,16 @@ func (l *lane) nextBatch(c capacity) (n int, together bool) {
 	}
 
 	most := l.waiting[0].most
-	rows := len(l.waiting[0].rows)
-	for n = 1; n < len(l.waiting) && rows+len(l.waiting[n].rows) <= most; n++ {
-		rows += len(l.waiting[n].rows)
+	room := l.room(c)
+	if room == 0 {
+		return 0, false
 	}
+	n, rows := l.fit(min(most, room))
 
 	batches, blocks, unanswered := l.load()
 	if c.garbledRows > 0 {
-		if batches >= c.members*batchesMax || unanswered > c.members*max(batchesMax, c.garbledRows) {
+		crowded := unanswered > c.members*max(batchesMax, c.garbledRows) && !l.passesFirstBlock(c)
+		if batches >= c.members*batchesMax || crowded {
 			return 0, false
 		}
 		return n, rows > 1
@@ -97,11 +123,21 @@ func (l *lane) nextBatch(c capacity) (n int, together bool) {
 	return n, true
 }
 
+// fit returns the number of waiting calls that fit into a batch of at most some rows, and their
+// rows. The first call always fits.
+func (l *lane) fit(most int) (n, rows int) {
+	rows = len(l.waiting[0].rows)
+	for n = 1; n < len(l.waiting) && rows+len(l.waiting[n].rows) <= most; n++ {
+		rows += len(l.waiting[n].rows)
+	}
+	return n, rows
+}
+
 // load counts the batches that occupy the lane, the blocks among them, and their unanswered rows.
 func (l *lane) load() (batches, blocks, rows int) {
 	overdue := 0
 	for _, b := range l.running {
-		if b.overdue && overdue < overdueMax {
+		if b.ticket.Overdue && overdue < overdueMax {
 			overdue++
 			continue
 		}
@@ -116,7 +152,7 @@ func (l *lane) load() (batches, blocks, rows int) {
 }
 
 // take makes a running batch of the first n waiting calls.
-func (l *lane) take(n int, together bool) *batch {
+func (l *lane) take(now time.Time, c capacity, n int, together bool) *batch {
 	b := &batch{
 		together: together, open: slices.Clone(l.waiting[:n]), callers: make(map[*waiter]bool),
 		reservation: l.waiting[0].reservation,
@@ -127,12 +163,17 @@ func (l *lane) take(n int, together bool) *batch {
 		b.unanswered += len(w.rows)
 	}
 
+	b.gauge = l.gaugeFor(b.unanswered, c)
+	b.ticket = b.gauge.Start(now, b.gauge.units(b.unanswered))
+
 	l.waiting = slices.Delete(l.waiting, 0, n)
 	l.running = append(l.running, b)
 	return b
 }
 
-// end removes a running batch.
-func (l *lane) end(b *batch) {
+// end removes a running batch, of which the members have answered some rows. Those include the rows
+// that the model has refused or withheld.
+func (l *lane) end(now time.Time, b *batch, answered int) {
+	b.gauge.Finish(now, b.ticket, b.gauge.units(answered))
 	l.running = slices.DeleteFunc(l.running, func(other *batch) bool { return other == b })
 }

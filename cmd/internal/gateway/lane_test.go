@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -20,13 +21,12 @@ func newWaiter(rows int) *waiter {
 
 // startAll starts every batch for which the lane has room.
 func (l *lane) startAll(c capacity) {
-	for n, together := l.nextBatch(c); n > 0; n, together = l.nextBatch(c) {
-		l.take(n, together)
-	}
+	c.blockMin = math.MaxInt
+	l.advance(time.Time{}, c)
 }
 
-// arrive adds calls of one row, one after another.
-func (l *lane) arrive(calls int, c capacity) {
+// addCalls adds calls of one row, one after another.
+func (l *lane) addCalls(calls int, c capacity) {
 	for range calls {
 		l.waiting = append(l.waiting, newWaiter(1))
 		l.startAll(c)
@@ -54,15 +54,15 @@ func TestBatchesStayLarge(t *testing.T) {
 	for _, members := range []int{1, 3, 7} {
 		c := capacity{members: members, togetherMin: 4}
 		var l lane
-		l.arrive(100, c)
+		l.addCalls(100, c)
 
 		rows := 0
 		for range batches {
 			b := l.running[0]
 			rows += b.unanswered
-			l.end(b)
+			l.end(time.Time{}, b, b.unanswered)
 			l.startAll(c)
-			l.arrive(b.unanswered, c)
+			l.addCalls(b.unanswered, c)
 		}
 		if mean := rows / batches; mean < 25 {
 			t.Errorf("with %d members, a batch has %d rows", members, mean)
@@ -77,8 +77,8 @@ func TestOverdueBatchesAreBounded(t *testing.T) {
 	} {
 		var l lane
 		for range 100 {
-			l.arrive(1, c)
-			l.running[len(l.running)-1].overdue = true
+			l.addCalls(1, c)
+			l.running[len(l.running)-1].ticket.Overdue = true
 		}
 		if len(l.running) != room+overdueMax {
 			t.Errorf("%+v: %d batches run, want %d", c, len(l.running), room+overdueMax)
@@ -117,7 +117,7 @@ func TestLongOutageFailsCallsAtOnce(t *testing.T) {
 
 		failFor(1)
 		late := newWaiter(1)
-		s.await(t.Context(), q, late, nil)
+		s.add(q, late)
 		for i, err := range []error{short.err, large.err, late.err, context.Cause(unpaid)} {
 			if !errors.Is(err, client.ErrUnreachable) {
 				t.Errorf("call %d: got %v", i, err)

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -23,6 +25,8 @@ type queue struct {
 	session *client.Session
 	// garbledRows is the most rows of one garbled request, or 0 if the Brain uses none.
 	garbledRows int
+	// blockRows is the most rows of a sealed Brain's block, or 0 for a public Brain.
+	blockRows int
 
 	// The mutex of the [queues] guards the rest. users counts calls and batches.
 	users int
@@ -52,7 +56,10 @@ type queues struct {
 
 // A waiter is a call in a queue.
 type waiter struct {
-	rows []client.Row
+	rows   []client.Row
+	caller Caller
+	// adaptive makes the call wait for room in the lane's window.
+	adaptive bool
 	// most bounds the rows of a batch that begins with this call.
 	most int
 	// alone keeps the rows of other calls out of its batch. It is the same for all calls of a lane.
@@ -89,7 +96,10 @@ func (s *queues) enter(b *client.Brain, mode client.GarbledMode) *queue {
 		s.byBrain = make(map[*client.Brain]*queue)
 	}
 	if s.byBrain[b] == nil {
-		q := &queue{session: b.NewSession()}
+		q := &queue{session: b.NewSession(), short: newLane(), large: newLane()}
+		if b.Sealed() {
+			q.blockRows = b.BlockRows()
+		}
 		if b.GarbledBytes() > 0 && mode != client.GarbledNever {
 			q.garbledRows = max(1, garble.PartBytes/b.GarbledBytes())
 		}
@@ -135,31 +145,52 @@ func (s *queues) close() {
 	s.open.Wait()
 }
 
-// await adds a call to a queue, and reports whether it is done. Closing stop withdraws a call that
-// has not been sent. The end of ctx also abandons one that has, which stays paid.
-func (s *queues) await(ctx context.Context, q *queue, w *waiter, stop <-chan struct{}) bool {
-	s.mu.Lock()
-	if err := q.breaker.err(clock.System()); err != nil {
-		w.refuse(err)
-	} else {
-		l := q.laneOf(w)
-		l.waiting = append(l.waiting, w)
-		s.dispatch(q)
-	}
-	s.mu.Unlock()
+// await adds a call to a queue, and returns nil when it is done. A call that has not been sent ends
+// with an error when its caller leaves, or its queue timeout passes. The end of ctx also abandons
+// one that has, which stays paid.
+func (s *queues) await(ctx context.Context, q *queue, w *waiter) error {
+	s.add(q, w)
 
-	for canceled := ctx.Done(); ; {
+	var timeout <-chan time.Time
+	if w.caller.QueueTimeout > 0 {
+		timeout = time.After(w.caller.QueueTimeout)
+	}
+
+	for gone, canceled := w.caller.Gone, ctx.Done(); ; {
+		var cause error
+		abandon := false
 		select {
 		case <-w.done:
-			return true
-		case <-stop:
-			stop = nil
+			return nil
+		case <-timeout:
+			cause = ErrQueueTimeout
+		case <-gone:
+			cause, gone = ErrStopped, nil
 		case <-canceled:
-			stop, canceled = nil, nil
+			cause, abandon = ctx.Err(), true
+			timeout, gone, canceled = nil, nil, nil
 		}
-		if s.withdraw(q, w, canceled == nil) {
-			return false
+
+		if s.withdraw(q, w, abandon) {
+			return cause
 		}
+	}
+}
+
+// add starts a call, lets it wait, or refuses it.
+func (s *queues) add(q *queue, w *waiter) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	now := clock.System()
+	if err := q.breaker.err(now); err != nil {
+		w.refuse(err)
+		return
+	}
+
+	l := q.laneOf(w)
+	for _, b := range l.arrive(now, q.capacity(w), w) {
+		s.start(q, l, b)
 	}
 }
 
@@ -187,13 +218,23 @@ func (s *queues) dispatch(q *queue) {
 			continue
 		}
 
-		c := capacity{members: 1, togetherMin: q.session.TogetherMin(), garbledRows: q.garbledRows}
-		if l.waiting[0].failover {
-			c.members = max(1, q.session.Members())
-		}
-
-		for n, together := l.nextBatch(c); n > 0; n, together = l.nextBatch(c) {
-			s.start(q, l, l.take(n, together))
+		for _, b := range l.advance(clock.System(), q.capacity(l.waiting[0])) {
+			s.start(q, l, b)
 		}
 	}
+}
+
+// capacity returns the present capacity of a call's lane.
+func (q *queue) capacity(w *waiter) capacity {
+	c := capacity{
+		members: 1, togetherMin: q.session.TogetherMin(), garbledRows: q.garbledRows,
+		blockMin: q.session.BlockMin(), blockRows: min(cmp.Or(q.blockRows, w.most), w.most),
+	}
+	if w.failover {
+		c.members = max(1, q.session.Members())
+	}
+	if w.alone || c.blockRows == 1 {
+		c.blockMin = math.MaxInt
+	}
+	return c
 }

@@ -52,7 +52,7 @@ func (r *rig) shareBlock(x float64) int32 {
 		for i := range rows {
 			rows[i].Request = []byte(`{"x":1}`)
 		}
-		if _, err := g.AskShared(t.Context(), "risk", rows, nil); err != nil {
+		if _, err := g.AskShared(t.Context(), "risk", rows, gateway.Caller{}); err != nil {
 			t.Error(err)
 		}
 	})
@@ -118,7 +118,7 @@ func TestRowPassesALargeCall(t *testing.T) {
 		defer cancel()
 
 		rows := slices.Repeat([]client.Row{{Request: []byte(`{"x":1}`)}}, count)
-		answers, err := g.AskShared(ctx, "risk", rows, nil)
+		answers, err := g.AskShared(ctx, "risk", rows, gateway.Caller{})
 		if err != nil || math.Abs(answers[count-1].Result.Answer.Numbers[0].Value-math.Pi) > 0.01 {
 			t.Errorf("a call of %d rows has no right answer: %v", count, err)
 		}
@@ -134,4 +134,73 @@ func TestRowPassesALargeCall(t *testing.T) {
 	if spent := g.Budget().Spent; spent != "0.258" {
 		t.Errorf("258 rows cost %s", spent)
 	}
+}
+
+// TestBlockOmitsACallerThatHasLeft has one of three callers leave after their block was encrypted.
+func TestBlockOmitsACallerThatHasLeft(t *testing.T) {
+	r, b := newRig(t), blindtest.New(t, blindtest.WithBlock(t))
+	terms := r.terms(1000)
+	terms.Price = "0.001"
+	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	r.check(err)
+
+	arrived, proceed := make(chan bool, 99), make(chan bool)
+	r.alterRun = func(*http.Response) {
+		arrived <- true
+		<-proceed
+	}
+
+	g := r.gateway(gateway.Options{Budget: "1"})
+	var wg sync.WaitGroup
+	ask := func(ctx context.Context, x float64, gone <-chan struct{}) {
+		rows := slices.Repeat([]client.Row{{Request: fmt.Appendf(nil, `{"x":%v}`, x)}}, 16)
+		answers, err := g.AskShared(ctx, "risk", rows, gateway.Caller{Gone: gone})
+		for _, a := range answers {
+			if a.Result != nil && math.Abs(a.Result.Answer.Numbers[0].Value-math.Pi*x*x) > 0.01 {
+				t.Errorf("the caller with %v got another's answer", x)
+			}
+		}
+		if errors.Is(err, gateway.ErrStopped) != (gone != nil) {
+			t.Errorf("the caller with %v got the error %v", x, err)
+		}
+	}
+	wg.Go(func() { ask(t.Context(), 1, nil) })
+	<-arrived
+
+	gone := make(chan struct{})
+	ctx := client.WithEvents(t.Context(), onPhase("task running", func() { close(gone) }))
+	for i, leaves := range []<-chan struct{}{nil, gone, nil} {
+		wg.Go(func() { ask(ctx, float64(i+1)/4, leaves) })
+		for g.Waiting() <= i {
+			<-time.After(time.Millisecond)
+		}
+	}
+
+	close(proceed)
+	wg.Wait()
+	r.wantSpent(g, "0.048")
+}
+
+// onPhase returns a receiver of events that calls f at the first one with a phase.
+func onPhase(phase string, f func()) func(client.Event) {
+	once := sync.OnceFunc(f)
+	return func(e client.Event) {
+		if e.Phase == phase {
+			once()
+		}
+	}
+}
+
+func TestTaskIsNotPaidAfterItsCallerHasLeft(t *testing.T) {
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "1"})
+	rows := slices.Repeat([]client.Row{{Request: []byte("ab")}}, 2)
+
+	gone := make(chan struct{})
+	ctx := client.WithEvents(t.Context(), onPhase("encrypt", func() { close(gone) }))
+	_, err := g.AskShared(ctx, "squares", rows, gateway.Caller{Gone: gone})
+	if !errors.Is(err, gateway.ErrStopped) {
+		t.Errorf("got %v, want ErrStopped", err)
+	}
+	r.wantSpent(g, "0")
 }

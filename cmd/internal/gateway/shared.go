@@ -1,10 +1,8 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -27,19 +25,17 @@ func (g *Gateway) Prepare(ctx context.Context, ref string) error {
 	return q.session.Prepare(ctx)
 }
 
-// ErrStopped reports that rows were withdrawn before they were sent. It wraps [context.Canceled].
-var ErrStopped = fmt.Errorf("the rows were not sent: %w", context.Canceled)
-
 // AskShared asks about one or more valid rows, in the same blocks or tasks as those of concurrent
-// calls. ref should name a module, since the rows were read for one. Closing stop withdraws the
-// rows with [ErrStopped], unless they have been sent.
+// calls. ref should name a module, since the rows were read for one.
 //
 // With an error, the result is nil or has [client.ErrNotAsked] for each row that it applies to.
 func (g *Gateway) AskShared(
-	ctx context.Context, ref string, rows []client.Row, stop <-chan struct{},
+	ctx context.Context, ref string, rows []client.Row, caller Caller,
 ) (answers []client.RowAnswer, _ error) {
 	err := g.withBrain(ctx, ref, "", func(b *client.Brain) (final bool, err error) {
-		answers, final, err = g.enqueue(ctx, b, rows, stop)
+		// A public Brain runs few tasks at once anyway, and its proofs are cheaper together.
+		adaptive := b.Sealed() && len(rows) <= client.FailoverRowsMax
+		answers, final, err = g.enqueue(ctx, b, &waiter{rows: rows, caller: caller, adaptive: adaptive})
 		return final, err
 	})
 	return answers, err
@@ -57,9 +53,11 @@ func (g *Gateway) FailsOver(b *client.Brain, rows int) bool {
 // enqueue is one [attempt] of AskShared. Each call reserves the price that its rows would have
 // alone, so a call beyond the budget fails at once, and not its batch.
 func (g *Gateway) enqueue(
-	ctx context.Context, b *client.Brain, rows []client.Row, stop <-chan struct{},
+	ctx context.Context, b *client.Brain, w *waiter,
 ) (_ []client.RowAnswer, final bool, _ error) {
-	w := &waiter{rows: rows, most: BatchRowsMax, done: make(chan struct{})}
+	rows := w.rows
+	w.most = BatchRowsMax
+	w.done = make(chan struct{})
 	w.alone = g.Shareable()
 	w.detach = func() (context.Context, context.CancelCauseFunc) {
 		return context.WithCancelCause(context.WithoutCancel(ctx))
@@ -81,8 +79,8 @@ func (g *Gateway) enqueue(
 	}
 	q := g.queues.enter(b, g.options.Open.Garbled)
 	defer g.queues.leave(q)
-	if !g.queues.await(ctx, q, w, stop) {
-		return nil, true, cmp.Or(ctx.Err(), ErrStopped)
+	if err := g.queues.await(ctx, q, w); err != nil {
+		return nil, true, err
 	}
 	if b.Sealed() && b.Seal().Price != b.Price() { // Later calls must reserve the new price.
 		g.drop(b)
@@ -100,7 +98,7 @@ func (g *Gateway) askQueued(
 		return a, false, err
 	}
 	queued()
-	answers, final, err := g.enqueue(ctx, b, []client.Row{{Request: request}}, nil)
+	answers, final, err := g.enqueue(ctx, b, &waiter{rows: []client.Row{{Request: request}}})
 	if answers != nil {
 		a = answers[0]
 	}

@@ -3,6 +3,6 @@
 //
 // Both protocols turn a request into a table for the client's row reader, and share one path from
 // there: validate the rows, look up the idempotency key, reserve quota, and ask. Every refusal for
-// a limit precedes the payment. Logs and metrics depend on neither the values of valid rows nor
-// their answers.
+// a limit precedes the payment, and a call without a key is paid for only while its caller is
+// there. Logs and metrics depend on neither the values of valid rows nor their answers.
 package score

@@ -49,7 +49,7 @@ func errBusy() error {
 }
 
 func errQueueTimeout(timeout time.Duration) error {
-	return exhaustedf("busy", "the call waited behind others for the --queue-timeout of %v, and was "+
+	return exhaustedf("busy", "the call cannot start within the --queue-timeout of %v, and was "+
 		"neither sent nor paid for; retry later, or ask the vendor for more capacity", timeout)
 }
 

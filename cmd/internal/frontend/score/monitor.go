@@ -31,6 +31,8 @@ type metrics struct {
 	waiting   prometheus.Gauge
 	// These have the label "model".
 	rows, cost, invalidRows, lostRows, lostUnits *prometheus.CounterVec
+	// abandonedRows also has the label "stored".
+	abandonedRows *prometheus.CounterVec
 }
 
 // newMetrics returns the metrics that exist before the models are open.
@@ -67,6 +69,7 @@ func newMetrics(s *Server) *metrics {
 		lostUnits:   byModel("cerberus_serve_lost_units_total", "Units that bought no answer."),
 	}
 	m.initCodes(s.names())
+	m.addAbandoned(s.names())
 
 	m.gauge("cerberus_serve_garbled_always", "Whether the server never uses CKKS.", nil, func() float64 {
 		if s.config.Gateway.OnlyGarbles() {

@@ -188,7 +188,7 @@ func (s *Server) detach(
 
 // answer returns a result for each of some valid rows. An error applies to the retryable ones.
 func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scorev1.Result, error) {
-	answers, err := s.ask(ctx, c.model, rows)
+	answers, err := s.ask(ctx, c, rows)
 
 	results := make([]*scorev1.Result, len(rows))
 	for i := range rows {
@@ -211,7 +211,8 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 // ask is [Server.enqueue] within the quota.
 //
 //nolint:contextcheck // Other calls share the refreshed quota.
-func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client.RowAnswer, error) {
+func (s *Server) ask(ctx context.Context, c call, rows []client.Row) ([]client.RowAnswer, error) {
+	m := c.model
 	n, asked := int64(len(rows)), int64(0)
 	if n == 0 {
 		return nil, nil
@@ -228,7 +229,7 @@ func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client
 		return nil, errEnded(ctx)
 	}
 
-	answers, err := s.enqueue(ctx, m, rows)
+	answers, err := s.enqueue(ctx, c, rows)
 	for _, a := range answers {
 		s.metrics.cost.WithLabelValues(m.Name).Add(units(a.Cost.Price))
 		if !errors.Is(a.Err, client.ErrNotAsked) {
@@ -236,6 +237,9 @@ func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client
 		}
 	}
 	s.metrics.rows.WithLabelValues(m.Name).Add(float64(asked))
+	if ctx.Err() != nil {
+		s.reportAbandoned(c, asked)
+	}
 	if m.Sealed && !s.config.Gateway.FailsOver(m.brain, len(rows)) {
 		s.reportLossesOf(m, answers)
 	}
@@ -243,28 +247,6 @@ func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client
 	m.finish(n, asked)
 	if err != nil {
 		s.logFailure(m, "a call failed", err)
-	}
-	return answers, err
-}
-
-// enqueue calls [gateway.Gateway.AskShared]. If the caller hangs up or the queue timeout passes, it
-// withdraws rows that still wait, and finishes those that were sent.
-//
-//nolint:contextcheck // The questions outlast ctx.
-func (s *Server) enqueue(
-	ctx context.Context, m *model, rows []client.Row,
-) ([]client.RowAnswer, error) {
-	waiting := ctx
-	timeout := s.config.QueueTimeout
-	if timeout > 0 && len(rows) <= client.FailoverRowsMax {
-		var cancel context.CancelFunc
-		waiting, cancel = context.WithTimeout(ctx, timeout)
-		defer cancel()
-	}
-
-	answers, err := s.config.Gateway.AskShared(s.workFor(m), m.ref, rows, waiting.Done())
-	if errors.Is(err, gateway.ErrStopped) && ctx.Err() == nil {
-		return nil, errQueueTimeout(timeout)
 	}
 	return answers, err
 }

@@ -1,0 +1,61 @@
+package score
+
+import (
+	"context"
+	"errors"
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+// enqueue calls [gateway.Gateway.AskShared] for the caller with the context ctx. If that ends, the
+// rows of a call without a key are no longer paid for. Those that are paid for are finished.
+//
+//nolint:contextcheck // The questions outlast ctx.
+func (s *Server) enqueue(
+	ctx context.Context, c call, rows []client.Row,
+) ([]client.RowAnswer, error) {
+	caller := gateway.Caller{Gone: ctx.Done(), Stored: c.key != ""}
+	caller.Deadline, _ = ctx.Deadline()
+	if len(rows) <= client.FailoverRowsMax {
+		caller.QueueTimeout = s.config.QueueTimeout
+	}
+
+	answers, err := s.config.Gateway.AskShared(s.workFor(c.model), c.model.ref, rows, caller)
+	switch {
+	case errors.Is(err, gateway.ErrQueueTimeout):
+		return nil, errQueueTimeout(caller.QueueTimeout)
+	case errors.Is(err, gateway.ErrDeadline):
+		return nil, errWouldBeLate()
+	}
+	return answers, err
+}
+
+func errWouldBeLate() error {
+	return exhaustedf("busy", "the call cannot be answered before its deadline at the present speed, "+
+		"and was neither sent nor paid for; retry later, with a longer deadline, or with an %s",
+		keyHeader)
+}
+
+// addAbandoned registers the counter of the rows whose callers have left.
+func (m *metrics) addAbandoned(models []string) {
+	m.abandonedRows = m.factory.NewCounterVec(prometheus.CounterOpts{
+		Name: "cerberus_serve_abandoned_rows_total",
+		Help: "Paid rows that were answered after their caller had left.",
+	}, []string{"model", "stored"})
+
+	for _, model := range models {
+		m.abandonedRows.WithLabelValues(model, "false")
+		m.abandonedRows.WithLabelValues(model, "true")
+	}
+}
+
+// reportAbandoned counts the answered rows of a call whose caller has left. Those include the rows
+// that the model has refused or withheld, so that the count depends on no score.
+func (s *Server) reportAbandoned(c call, rows int64) {
+	stored := strconv.FormatBool(c.key != "")
+	s.metrics.abandonedRows.WithLabelValues(c.model.Name, stored).Add(float64(rows))
+}

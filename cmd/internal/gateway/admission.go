@@ -1,0 +1,190 @@
+package gateway
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/admission"
+)
+
+// This file applies an [admission.Window] to a lane. It bounds the batches in progress, and refuses
+// the calls that would wait too long or be answered too late.
+//
+// A wrong prediction is cheap in one direction only. A call that waits in vain still meets its
+// queue timeout, unpaid, whereas a wrong refusal loses an answer. Predictions of the wait therefore
+// err on the short side.
+//
+// A member that is slow, or pretends to be, shrinks the window and has calls refused. Neither
+// signs a payment.
+
+// standingAfter is how long calls must have been waiting before the lane counts as overloaded.
+const standingAfter = time.Second
+
+// newLane returns an empty lane. Until it has measured anything, it runs one block at a time.
+func newLane() lane { return lane{rows: admission.Window{Initial: batchesMax - 1}} }
+
+// A gauge is a window with the number of rows in its unit.
+type gauge struct {
+	*admission.Window
+
+	size int
+}
+
+func (g gauge) units(rows int) int { return (rows + g.size - 1) / g.size }
+
+// afterWait predicts how long a call takes once it has waited. That is unknown for a large call,
+// because those differ too much in size.
+func (g gauge) afterWait(now time.Time, w *waiter) time.Duration {
+	if len(w.rows) > client.FailoverRowsMax {
+		return 0
+	}
+	return g.FullDuration(now)
+}
+
+// gaugeFor returns the gauge for a batch with a number of rows.
+func (l *lane) gaugeFor(rows int, c capacity) gauge {
+	if rows >= c.blockMin {
+		return gauge{&l.blocks, c.blockRows}
+	}
+	return gauge{&l.rows, 1}
+}
+
+// room returns the most rows of the next batch, or 0 if none may start. A call must be waiting.
+//
+// A batch gets only a share of the window, because it keeps one member busy at a time. A share has
+// whole blocks, since fewer rows would make a block no faster.
+func (l *lane) room(c capacity) int {
+	first := l.waiting[0]
+	if !first.adaptive {
+		return math.MaxInt
+	}
+
+	_, rows := l.fit(first.most)
+	if l.passesFirstBlock(c) {
+		rows = max(len(first.rows), min(rows, c.blockMin-1))
+	}
+
+	g := l.gaugeFor(rows, c)
+	switch {
+	case !g.Admits(g.units(len(first.rows))):
+		return 0
+	case rows < c.blockMin && c.garbledRows > 0:
+		return max(1, min(g.Limit(1)/(2*c.members+2), c.blockMin-1))
+	case rows >= c.blockMin && first.failover:
+		return max(1, g.Limit(1)/c.members) * g.size
+	}
+
+	// Single CKKS rows start one by one, and a lane without failover has one batch of blocks.
+	return math.MaxInt
+}
+
+// passesFirstBlock reports whether garbled rows may start beside a block whose speed is unknown.
+// The first block needs keys, which can take many seconds. Only a few batches pass, or they would
+// starve it.
+func (l *lane) passesFirstBlock(c capacity) bool {
+	isFirst := l.blocks.Limit(1) == 0 && !l.blocks.Admits(1)
+	return c.garbledRows > 0 && l.waiting[0].adaptive && isFirst && len(l.running) <= c.members
+}
+
+// arrive starts a call, lets it wait, or refuses it. It returns the batches that start now.
+func (l *lane) arrive(now time.Time, c capacity, w *waiter) []*batch {
+	if len(l.waiting) == 0 {
+		l.waitingSince = now
+	}
+	l.waiting = append(l.waiting, w)
+	l.arrivals.add(now, len(w.rows))
+
+	started := l.advance(now, c)
+	if n := len(l.waiting); n > 0 && l.waiting[n-1] == w {
+		l.shedLast(now, c)
+	}
+	return started
+}
+
+// shedLast refuses the call that has just arrived and could not start, if waiting would be in vain.
+func (l *lane) shedLast(now time.Time, c capacity) {
+	last := len(l.waiting) - 1
+	w := l.waiting[last]
+	patience := w.caller.patience(now)
+	if patience == 0 {
+		return
+	}
+
+	ahead := 0
+	for _, other := range l.waiting[:last] {
+		ahead += len(other.rows)
+	}
+
+	// Refusals must not keep the queue too short for a block that would serve all of these calls.
+	rows := ahead + len(w.rows)
+	offered := min(int(l.arrivals.rate*min(patience, time.Minute).Seconds()), w.most)
+	g := l.gaugeFor(rows, c)
+	wait := min(l.wait(now, g, w, ahead), l.wait(now, l.gaugeFor(max(rows, offered), c), w, ahead))
+
+	switch {
+	case w.caller.QueueTimeout > 0 && wait > w.caller.QueueTimeout:
+		w.refuse(ErrQueueTimeout)
+	case w.caller.hasDeadline() && now.Add(wait+g.afterWait(now, w)).After(w.caller.Deadline):
+		w.refuse(ErrDeadline)
+	default:
+		return
+	}
+	l.waiting = slices.Delete(l.waiting, last, last+1)
+}
+
+// wait predicts when a call can start that has some rows ahead of it, if a gauge applies to them.
+func (l *lane) wait(now time.Time, g gauge, w *waiter, ahead int) time.Duration {
+	units := 1
+	if w.adaptive {
+		units = max(1, g.Excess(g.units(len(w.rows))))
+	}
+
+	// The rate shows the capacity only once calls have been waiting for a while. Until then, a burst
+	// may find the members faster than any earlier load could show.
+	if now.Sub(l.waitingSince) >= standingAfter {
+		units += ahead / g.size
+	}
+	return g.Wait(now, units)
+}
+
+// shedLate refuses those of the first n waiting calls that would miss their deadlines if they
+// started now as one batch. It reports whether there were any.
+func (l *lane) shedLate(now time.Time, c capacity, n int) bool {
+	rows := 0
+	for _, w := range l.waiting[:n] {
+		rows += len(w.rows)
+	}
+	g := l.gaugeFor(rows, c)
+	duration := g.Duration(now, g.units(rows))
+	if l.waitingSince.Before(now) {
+		duration = max(duration, g.afterWait(now, l.waiting[0]))
+	}
+	end := now.Add(duration)
+
+	kept := 0
+	for _, w := range l.waiting[:n] {
+		if w.caller.hasDeadline() && end.After(w.caller.Deadline) {
+			w.refuse(ErrDeadline)
+			continue
+		}
+		l.waiting[kept] = w
+		kept++
+	}
+
+	l.waiting = slices.Delete(l.waiting, kept, n)
+	return kept < n
+}
+
+// arrivals measures the rows that are offered to a lane, including those that it refuses.
+type arrivals struct {
+	// rate is a moving average over about one second, in rows a second.
+	rate float64
+	last time.Time
+}
+
+func (a *arrivals) add(now time.Time, rows int) {
+	a.rate = a.rate*math.Exp(-now.Sub(a.last).Seconds()) + float64(rows)
+	a.last = now
+}

@@ -1,0 +1,62 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+var (
+	// ErrStopped reports that rows were not paid for, because their caller had left. It wraps
+	// [context.Canceled].
+	ErrStopped = fmt.Errorf("the rows were not sent: %w", context.Canceled)
+	// ErrQueueTimeout refuses a whole call for [Caller.QueueTimeout], before any payment.
+	ErrQueueTimeout = errors.New("the call cannot start within its queue timeout")
+	// ErrDeadline does the same for [Caller.Deadline].
+	ErrDeadline = errors.New("the call cannot be answered before its deadline")
+)
+
+// A Caller says for how long the answers of [Gateway.AskShared] are of use. The zero value waits
+// for them without a limit.
+type Caller struct {
+	// Gone is closed when the caller leaves. Its rows are then no longer paid for.
+	Gone <-chan struct{}
+	// Deadline, if not zero, is when it will leave. A call that is expected to end later is refused.
+	Deadline time.Time
+	// Stored means that it can fetch the answers later. Its deadline then refuses nothing, and a call
+	// that has started is finished.
+	Stored bool
+	// QueueTimeout, if positive, limits the wait behind other calls. A call that is expected to wait
+	// longer is refused at once.
+	QueueTimeout time.Duration
+}
+
+// canWithdraw reports whether a call that has started can become worthless.
+func (c *Caller) canWithdraw() bool { return c.Gone != nil && !c.Stored }
+
+// hasWithdrawn reports whether that has happened.
+func (c *Caller) hasWithdrawn() bool {
+	select {
+	case <-c.Gone:
+		return !c.Stored
+	default:
+		return false
+	}
+}
+
+// hasDeadline reports whether a late answer is worthless.
+func (c *Caller) hasDeadline() bool { return !c.Deadline.IsZero() && !c.Stored }
+
+// patience returns the longest time from now on that a new call may wait, or 0 if it has no limit.
+func (c *Caller) patience(now time.Time) time.Duration {
+	if !c.hasDeadline() {
+		return c.QueueTimeout
+	}
+
+	left := max(c.Deadline.Sub(now), time.Nanosecond)
+	if c.QueueTimeout > 0 {
+		return min(left, c.QueueTimeout)
+	}
+	return left
+}
