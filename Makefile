@@ -640,7 +640,7 @@ test-serve: build ## Call `cerberus serve` with curl, grpcurl and Java, and comp
 DATA ?= ../shared/data
 
 .PHONY: test-service
-test-service: ## Kill and freeze nodes, replicas of `cerberus serve`, Redis and nginx under load, for MINUTES (20)
+test-service: ## Kill and freeze nodes, replicas of `cerberus serve`, Redis and nginx, and overload them, for MINUTES (20)
 	@if [[ ! -f '$(DATA)/spambase-train.csv' ]] || ! hash nginx openssl redis-server ||
 		! $(PYTHON) -c 'import catboost, lightgbm, skl2onnx, xgboost'; then
 		echo '$@: skipped: it needs nginx, openssl, redis-server, `make python-env`, and spambase in DATA'

@@ -1,4 +1,4 @@
-"""Live scoring outlasts the death and the freezing of each of its processes.
+"""Live scoring outlasts overload, and the death and the freezing of each of its processes.
 
 `make test-service` runs this test, and docs/benchmarks/service.md lists its variables. The seed
 fixes the calls, and the order and length of the faults, but not the scheduling of the processes.
@@ -18,7 +18,7 @@ from decimal import Decimal
 from pathlib import Path
 
 import present
-from callers import Callers
+from callers import Call, Callers, burst
 from daemons import poll, wait_for, workspace
 from deployment import PRICE, Cluster, Deployment
 from samples import Sample
@@ -36,21 +36,27 @@ TARGETS = ["answerer", "leader", "follower", "replica1", "replica2", "redis", "n
 # The signal of each fault, and the range of its seconds. Most freezes outlast a claim in Redis.
 FAULTS = {"killed": (signal.SIGKILL, 1, 15), "frozen": (signal.SIGSTOP, 8, 18)}
 
+# A burst has so many calls a second, of so many rows, for a range of seconds. Its callers have no
+# keys, and hang up after ten seconds.
+BURST_RATE = float(os.environ.get("BURST_RATE") or 40)
+BURST_ROWS, BURST_SECONDS, BURST_TIMEOUT = 16, (8, 20), 10
+
 # A member books the sessions of a killed replica after 30 seconds.
 BOOKING_SECONDS = 40
 
 log = logging.getLogger(__name__)
 
 
-def schedule(source):
+def schedule(source, models):
     """Yield targets and their faults for MINUTES, and at least every pair once.
 
     A cycle has six faults of members, and restarts both replicas, which refills their buckets of
     16 losses. A replica thus sees at most twelve such faults, and must never reach its limit.
     """
     deadline = time.monotonic() + 60 * MINUTES
-    targets = os.environ.get("VICTIMS", "").split() or TARGETS
-    pairs = list(itertools.product(targets, FAULTS))
+    victims = os.environ.get("VICTIMS", "").split() or [*TARGETS, "linear", "xgb"]
+    pairs = list(itertools.product([v for v in victims if v in TARGETS], FAULTS))
+    pairs += [(model.name, "overloaded") for model in models if model.name in victims]
 
     for cycle in itertools.count():
         source.shuffle(pairs)
@@ -72,8 +78,9 @@ class FaultTest(unittest.TestCase):
 
             source = random.Random(SEED)
             figures = collections.defaultdict(list)
-            for target, fault in schedule(source):
-                figures[f"{target} {fault}"].append(self.inject(target, fault, source))
+            for target, fault in schedule(source, self.models):
+                cause = self.inject if fault in FAULTS else self.overload
+                figures[f"{target} {fault}"].append(cause(target, fault, source))
             print_figures(figures)
 
             self.finish_calls()
@@ -96,7 +103,9 @@ class FaultTest(unittest.TestCase):
         names = ["linear"] if released else ["linear", "xgb"]
         self.models = [Sample(name, data, program, cache) for name in names]
         self.cluster = Cluster(stack, directory, released or program, legacy=bool(released))
-        self.deployment = Deployment(stack, self.cluster, self.models, program)
+        flags = ["--queue-timeout=2s"]
+        self.deployment = Deployment(stack, self.cluster, self.models, program, flags)
+        self.bursts = collections.defaultdict(list)
 
     def start_callers(self, stack):
         """Start the paced calls, and wait for the first answers."""
@@ -158,14 +167,44 @@ class FaultTest(unittest.TestCase):
         self.deployment.restore()
         end = self.catch_up(5)
 
-        pause = max(self.callers.longest_pause(model, start, end) for model in self.models)
-        call = max(self.callers.longest_call(model, start, end) for model in self.models)
+        pause, call = self.delays(start, end)
         print(
             f"{time.strftime('%X')} {target} ({victim.name}) {fault} for {length:.1f} s: "
             f"pause {pause:.1f} s, call {call:.1f} s, {self.lost_rows() - lost_before} rows lost",
             flush=True,
         )
         return length, pause, call
+
+    def overload(self, target, fault, source):
+        """Send a burst of calls to a model, beside the paced ones. Return the same as inject."""
+        model = next(model for model in self.models if model.name == target)
+        length = source.uniform(*BURST_SECONDS)
+        lost_before = self.lost_rows()
+
+        def new_call():
+            return Call(model, source.choices(range(len(model.rows)), k=BURST_ROWS), keyed=False)
+
+        start = time.monotonic()
+        log.info("%s is %s", target, fault)
+        calls = burst(self.deployment.nginx, new_call, BURST_RATE, length, BURST_TIMEOUT)
+        self.bursts[model] += calls
+        end = self.catch_up(5)
+
+        pause, longest = self.delays(start, end)
+        print(
+            f"{time.strftime('%X')} {target} {fault} for {length:.1f} s: pause {pause:.1f} s, "
+            f"call {longest:.1f} s, {self.lost_rows() - lost_before} rows lost; "
+            f"{sum(bool(call.answers) for call in calls)} of {len(calls)} calls answered, "
+            f"{sum(call.refused_after is not None for call in calls)} refused",
+            flush=True,
+        )
+        return length, pause, longest
+
+    def delays(self, start, end):
+        """Return the longest pause and the longest paced call of a period."""
+        pause = max(self.callers.longest_pause(model, start, end) for model in self.models)
+        call = max(self.callers.longest_call(model, start, end) for model in self.models)
+        return pause, call
 
     def lost_rows(self):
         """Return the rows of all reported losses."""
@@ -188,6 +227,11 @@ class FaultTest(unittest.TestCase):
         protocols = collections.Counter(answer["protocol"] for answer in answers)
         answered = len(answers)
 
+        # A refused call must cost nothing. One whose caller has hung up may have been paid for.
+        started = [call for call in self.bursts[model] if call.refused_after is None]
+        received = answered + sum(len(call.answers) for call in started)
+        abandoned = sum(len(call.rows) - len(call.answers) for call in started)
+
         losses = self.deployment.losses(model)
         lost_rows = sum(loss["rows"] for loss in losses)
         lost_units = sum(Decimal(str(loss["units"])) for loss in losses)
@@ -199,15 +243,16 @@ class FaultTest(unittest.TestCase):
 
         print(
             f"{model.name}: {len(calls)} keys, {answered} rows answered {dict(protocols)}, "
+            f"{received - answered} more in bursts, {abandoned} abandoned, "
             f"{counted} counted, {invoice.rows} invoiced, {lost_rows} reported lost; "
             f"largest error {max(call.largest_error for call in calls):.2g}",
             flush=True,
         )
         self.assertEqual(answered, sum(len(call.rows) for call in calls))
         self.assertGreater(protocols["garbled" if model.garbled else "ckks"], answered / 2)
-        self.assertGreaterEqual(counted, answered)
-        self.assertGreaterEqual(invoice.rows, answered)
-        self.assertLessEqual(invoice.rows, answered + lost_rows)
+        self.assertGreaterEqual(counted, received)
+        self.assertGreaterEqual(invoice.rows, received)
+        self.assertLessEqual(invoice.rows, received + abandoned + lost_rows)
         self.assertEqual(invoice.units, invoice.rows * PRICE)
         self.assertEqual(lost_units, lost_rows * PRICE)
 

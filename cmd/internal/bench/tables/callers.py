@@ -1,4 +1,4 @@
-"""Callers of `cerberus serve` that retry with their idempotency keys, and check every answer."""
+"""Callers of `cerberus serve` that check every answer. Those with idempotency keys retry."""
 
 import itertools
 import json
@@ -21,21 +21,26 @@ SCORE = "/cerberus.score.v1.ScoreService/Score"
 TRANSIENT = {0, 502, 503, 504}
 RETRY_SECONDS = 0.5
 
+# The text of a refusal that overload may cause.
+BUSY = "--queue-timeout"
+
 log = logging.getLogger(__name__)
 _serials = itertools.count(1)
 
 
 class Call:
-    """Rows under one idempotency key, with the first answer that each of them got."""
+    """Rows that may have an idempotency key, with the first answer that each of them got."""
 
-    def __init__(self, model: Sample, rows: list[int]) -> None:
+    def __init__(self, model: Sample, rows: list[int], *, keyed: bool = True) -> None:
         self.model = model
         self.rows = rows
         self.key = f"{model.name}-{next(_serials)}"
+        self.keyed = keyed
         self.answers: dict[int, dict[str, Any]] = {}
         self.largest_error = 0.0
         self.started = time.monotonic()
         self.finished = math.inf
+        self.refused_after: float | None = None
         self._lock = threading.Lock()
 
     @property
@@ -49,12 +54,14 @@ class Call:
         Raise ValueError for a wrong answer, a second answer, or an error that no outage explains.
         """
         request = {"model": self.model.name, "rows": [self.model.rows[i] for i in self.rows]}
-        headers = {
-            "Authorization": f"Bearer {API_KEY}",
-            "Content-Type": "application/json",
-            "Idempotency-Key": self.key,
-        }
+        headers = {"Authorization": f"Bearer {API_KEY}", "Content-Type": "application/json"}
+        if self.keyed:
+            headers["Idempotency-Key"] = self.key
+
         status, text = server.request(SCORE, json.dumps(request).encode(), headers, timeout)
+        if status == 429 and BUSY in text:
+            self.refused_after = time.monotonic() - self.started
+            return False
         if status in TRANSIENT:
             log.info("%s: status %d: %r", self.key, status, text)
             return False
@@ -85,6 +92,23 @@ class Call:
         if result != first:
             raise ValueError(f"row {position} got two answers: {first} and {result}")
         return True
+
+
+def burst(
+    server: Daemon, new_call: Callable[[], Call], rate: float, seconds: float, timeout: float
+) -> list[Call]:
+    """Send calls at a fixed rate, whatever their replies. Each caller hangs up after a timeout."""
+    calls, attempts = [], []
+    start = time.monotonic()
+    with ThreadPoolExecutor(math.ceil(rate * timeout) + 1) as pool:
+        for i in range(round(rate * seconds)):
+            time.sleep(max(0, start + i / rate - time.monotonic()))
+            calls.append(new_call())
+            attempts.append(pool.submit(calls[-1].attempt, server, timeout))
+
+    for attempt in attempts:
+        attempt.result()
+    return calls
 
 
 class Callers:

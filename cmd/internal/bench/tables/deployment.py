@@ -4,6 +4,7 @@ import csv
 import json
 import secrets
 import subprocess
+from collections.abc import Sequence
 from contextlib import ExitStack
 from decimal import Decimal
 from pathlib import Path
@@ -12,7 +13,7 @@ from typing import Any, NamedTuple
 from daemons import HOST, PATIENCE, Daemon, poll, wait_for
 from samples import Sample
 from serving import QUOTA
-from throttle import throttle
+from throttle import Link, throttle
 
 PRICE = Decimal("0.01")
 API_KEY = secrets.token_hex(16)
@@ -88,9 +89,11 @@ class Cluster:
         self.nodes = [Daemon(stack, directory, f"node{i}") for i in range(1, size + 1)]
 
         self._endpoints = {node: node.address for node in self.nodes}
+        self._links: list[Link] = []
         if bits_per_second:
             for node in self.nodes:
                 link = stack.enter_context(throttle(node.port, bits_per_second))
+                self._links.append(link)
                 self._endpoints[node] = f"{HOST}:{link.server_address[1]}"
 
         self.urls = ",".join(f"https://{endpoint}" for endpoint in self._endpoints.values())
@@ -134,6 +137,11 @@ class Cluster:
         members = [f"--member={account}" for account in self.accounts.values()]
         self.run("seal", "publish", str(model.module), f"--price={PRICE}", "--allow-copy", *members)
         self.run("seal", "sell", model.name, self.buyer, str(QUOTA), "--allow-copy")
+
+    def limit(self, bits_per_second: float) -> None:
+        """Change the rate of the links."""
+        for link in self._links:
+            link.up.bits_per_second = link.down.bits_per_second = bits_per_second
 
     def restore(self) -> None:
         """Start or resume all nodes, and wait until they are ready."""
@@ -193,7 +201,12 @@ class Deployment:
     """Two replicas with the buyer's identity behind nginx, which share their replies in Redis."""
 
     def __init__(
-        self, stack: ExitStack, cluster: Cluster, models: list[Sample], program: str = ""
+        self,
+        stack: ExitStack,
+        cluster: Cluster,
+        models: list[Sample],
+        program: str = "",
+        flags: Sequence[str] = (),
     ) -> None:
         """Start the replicas with a current program, or else with that of the cluster."""
         self.program = program or cluster.program
@@ -212,7 +225,7 @@ class Deployment:
         write_certificate(directory)
         self.replicas = [Daemon(stack, directory, f"replica{i}") for i in (1, 2)]
         for replica in self.replicas:
-            replica.command = self._replica_command(replica)
+            replica.command = [*self._replica_command(replica), *flags]
             replica.variables = {"CERBERUS_API_KEY": API_KEY}
 
         self.nginx = Daemon(stack, directory, "nginx", tls=False)

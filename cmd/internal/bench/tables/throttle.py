@@ -16,7 +16,7 @@ class Direction:
 
     def __init__(self, bits_per_second: float) -> None:
         self.bytes = 0
-        self._byte_time = 8 / bits_per_second
+        self.bits_per_second = bits_per_second
         self._busy_until = 0.0
         self._lock = threading.Lock()
 
@@ -44,7 +44,7 @@ class Direction:
             if not queued:
                 self._busy_until = max(self._busy_until, now)
 
-            self._busy_until += size * self._byte_time
+            self._busy_until += size * 8 / self.bits_per_second
             self.bytes += size
             return max(0, self._busy_until - now)
 
