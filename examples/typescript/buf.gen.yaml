@@ -5,6 +5,7 @@ inputs:
   - directory: ../../proto
     types:
       - cerberus.score.v1.ScoreService
+      - cerberus.score.v1.ProofService
 plugins:
   - local: protoc-gen-es
     out: src/gen
