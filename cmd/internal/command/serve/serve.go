@@ -105,11 +105,13 @@ func New(env *cli.Env) *cobra.Command {
 
 func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	c := &f.config
-	c.Log = slog.New(slog.NewTextHandler(env.Err, nil))
 	c.Now = time.Now
+
+	var lines slog.Handler = slog.NewTextHandler(env.Err, nil)
 	if env.JSON {
-		c.Log = slog.New(slog.NewJSONHandler(env.Err, nil))
+		lines = slog.NewJSONHandler(env.Err, nil)
 	}
+	c.Log = slog.New(newImpatientHandler(lines))
 
 	closeStore, err := f.replies.open(&c.Replies)
 	if err != nil {

@@ -86,7 +86,7 @@ func TestDamagedAnswerIsFinal(t *testing.T) {
 	r.wantPaid(3)
 	keys := must(r.config.Gateway.Client().Keys())
 	r.drain()
-	if runs.Load() != 3 || len(keys) > 0 || r.log.Len() > 0 {
+	if runs.Load() != 3 || len(keys) > 0 || r.otherLog() != "" {
 		t.Errorf("three rows caused %d runs, the keys %v and the log %q", runs.Load(), keys, &r.log)
 	}
 }

@@ -141,7 +141,7 @@ func (w *remedyWriter) addRemedy() {
 
 	if w.err != nil {
 		remedyOf(w.err).write(w.Header())
-	} else if status, code := w.outcome(); w.scored || status != codeOK {
+	} else if status, code := w.outcome(); w.model != nil || status != codeOK {
 		remedyFor(status, code).write(w.Header())
 	}
 }

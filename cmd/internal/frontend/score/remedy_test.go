@@ -110,7 +110,7 @@ func TestRemedyHidesRefusedAndWithheldRows(t *testing.T) {
 func TestRemedyIgnoresTheStatusOfAnAnswer(t *testing.T) {
 	m := &model{Description: &gateway.Description{Classes: []string{"a", "b"}}}
 	response := httptest.NewRecorder()
-	w := &remedyWriter{recorder: &recorder{ResponseWriter: response, scored: true}}
+	w := &remedyWriter{recorder: &recorder{ResponseWriter: response, model: new(model)}}
 	m.writePredictions(w, Probabilities, []*scorev1.Result{{}}, nil)
 
 	got := response.Header().Get(retryHeader)

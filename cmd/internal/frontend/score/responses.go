@@ -42,26 +42,37 @@ func routeOf(r *http.Request) string {
 	return routeOther
 }
 
-// countResponses counts every response, and logs each kind of failure about once a minute. It logs
-// no message, since that of an invalid request can quote a row.
+// countResponses gives every response an id, and counts it. It logs each call for scores that has a
+// valid key, and each kind of failure about once a minute. It logs no error's message, since that
+// of an invalid request can quote a row.
 func (s *Server) countResponses(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		began := s.config.Now()
 		route := routeOf(r)
-		if route == routeScore || route == routeInvocations {
+		scores := route == routeScore || route == routeInvocations
+		authorized := s.authorized(r) // The keys may change during the call.
+		if scores {
 			s.metrics.waiting.Inc()
 			defer s.metrics.waiting.Dec()
 		}
 
 		response := &recorder{ResponseWriter: w}
+		response.id, response.replacedID = chooseID(r.Header)
+		w.Header().Set(idHeader, response.id)
+
 		r = r.WithContext(context.WithValue(r.Context(), recorderKey{}, response))
 		next.ServeHTTP(&remedyWriter{recorder: response, done: route == routeHealth}, r)
 
 		code, detail := response.outcome()
 		s.metrics.responses.WithLabelValues(route, code).Inc()
+		if scores && authorized {
+			s.logCall(route, response, s.config.Now().Sub(began))
+		}
 
 		const message = "a request failed"
 		if code != codeOK && route != routeHealth && s.logDue(message, route, code) {
-			s.config.Log.Warn(message, "route", route, "code", code, "detail", detail)
+			s.config.Log.Warn(message, "route", route, "code", code, "detail", detail,
+				"id", response.id)
 		}
 	})
 }
@@ -72,18 +83,24 @@ type recorderKey struct{}
 type recorder struct {
 	http.ResponseWriter
 
+	// id and replacedID are the results of [chooseID].
+	id         string
+	replacedID bool
+
 	status int
-	// scored reports that [recordOutcome] has set err.
-	scored bool
-	err    error
+	// [recordOutcome] sets the rest. Until then, model is nil.
+	model *model
+	rows  int
+	err   error
 }
 
 // recordOutcome makes err the outcome of the request with the context ctx, whatever its status. The
 // status of /invocations shows whether the model has refused a row, which metrics and logs must
 // not.
-func recordOutcome(ctx context.Context, err error) {
+func recordOutcome(ctx context.Context, m *model, rows int, err error) {
 	if r, ok := ctx.Value(recorderKey{}).(*recorder); ok {
-		r.scored = true
+		r.model = m
+		r.rows = rows
 		r.err = err
 	}
 }
@@ -102,7 +119,7 @@ func (r *recorder) outcome() (code, detail string) {
 	if r.err != nil {
 		return statusOf(r.err).Code().String(), codeOf(r.err)
 	}
-	if r.scored {
+	if r.model != nil {
 		return codeOK, ""
 	}
 

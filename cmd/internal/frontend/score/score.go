@@ -18,6 +18,8 @@ import (
 
 // A call is a request of either protocol.
 type call struct {
+	// id is also in the response and in the log.
+	id    string
 	model *model
 	// table returns the rows.
 	table func() (input, error)
@@ -87,6 +89,9 @@ func (s *Server) isRefusal(m *model, results []*scorev1.Result, err error) bool 
 // retryable. If a strict call has invalid rows, only those have a result.
 func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, err error) {
 	began := s.config.Now()
+	c.id = idOf(ctx)
+
+	var rows []client.Row
 	var valid []int
 	defer func() {
 		outcome := err
@@ -94,10 +99,10 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 			outcome = invalidf("all rows are invalid")
 		}
 		s.metrics.observe(c.model, s.config.Now().Sub(began), outcome)
-		recordOutcome(ctx, outcome)
+		recordOutcome(ctx, c.model, len(rows), outcome)
 	}()
 
-	rows, err := s.read(ctx, c)
+	rows, err = s.read(ctx, c)
 	if err != nil {
 		return nil, err
 	}

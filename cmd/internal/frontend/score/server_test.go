@@ -248,7 +248,7 @@ func TestProtocols(t *testing.T) {
 		r.want(200, "cerberus_serve_"+line+"\n", "/metrics", "")
 	}
 	r.wantPaid(10)
-	if r.drain(); r.log.Len() > 0 {
+	if r.drain(); r.otherLog() != "" {
 		t.Errorf("rows have caused the log %s", &r.log)
 	}
 }
