@@ -174,20 +174,25 @@ func (g *Garbler) writeNodes(c *circuit, records []uint32, wires []block) {
 
 	edges := make([]uint32, 4*batch)
 	defer clear(edges)
+	swaps := make([]uint64, batch)
+	defer clear(swaps)
+
 	for n := 1; n <= p.Nodes; n += batch / slotBlocks {
 		count := min(batch/slotBlocks, 1+p.Nodes-n)
 		for i := range count {
 			own := recordOf(n + i)
-			key := blockOfWords(own)
 			label := wires[own[wireWord]]
+			swaps[i] = label.colour()
 
-			for _, e := range &p.nodes[n+i].edges {
-				at := i*slotBlocks + int(label.colour())*size
+			// The first pad is that of the label with the colour 0, whichever edge it selects.
+			secret := blockOfWords(own).xor(label).xor(c.delta.times(swaps[i]))
+			for side, e := range &p.nodes[n+i].edges {
+				at := i*slotBlocks + side*size
 				setEdge(edges[4*at:], own, recordOf(int(e.to)), p.values[e.values:][:p.scores])
 				for k := range size {
-					c.x[at+k] = key.xor(label)
+					c.x[at+k] = secret
 				}
-				label = label.xor(c.delta)
+				secret = secret.xor(c.delta)
 			}
 		}
 
@@ -197,7 +202,7 @@ func (g *Garbler) writeNodes(c *circuit, records []uint32, wires []block) {
 
 		for i := range count {
 			at := i * slotBlocks
-			encrypt(table[offsetOf(n+i)*blockBytes:], edges[4*at:], c.x[at:][:slotBlocks])
+			encrypt(table[offsetOf(n+i)*blockBytes:], edges[4*at:], c.x[at:][:slotBlocks], swaps[i])
 		}
 	}
 }
@@ -210,9 +215,16 @@ func setEdge(words, own, target, leaf []uint32) {
 	}
 }
 
-// encrypt writes a block of words XOR each pad.
-func encrypt(out []byte, words []uint32, pads []block) {
-	for k, pad := range pads {
-		pad.xor(blockOfWords(words[4*k : 4*k+4])).store(blockAt(out, k))
+// encrypt writes the two edges in words XOR the pads, after exchanging the edges if swap is 1. No
+// address depends on swap, which would tell a client the outcome of the node's test.
+func encrypt(out []byte, words []uint32, pads []block, swap uint64) {
+	size := len(pads) / 2
+	for i := range size {
+		j := size + i
+		first, second := blockOfWords(words[4*i:4*i+4]), blockOfWords(words[4*j:4*j+4])
+		difference := first.xor(second).times(swap)
+
+		first.xor(difference).xor(pads[i]).store(blockAt(out, i))
+		second.xor(difference).xor(pads[j]).store(blockAt(out, j))
 	}
 }
