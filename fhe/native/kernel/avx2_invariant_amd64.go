@@ -54,7 +54,7 @@ func (v *avx2Invariant) forwardBefore(dst, src, next []uint64) {
 		return
 	}
 	factor, quotient := centred(a.q-v.i, a.q)
-	dst[0] = math.Float64bits(float64(src[0]))
+	dst[0] = math.Float64bits(float64(int64(src[0]))) // Converting a uint64 would branch.
 	avx2FoldToFloats(dst, src, factor, quotient, a.prime, a.reciprocal)
 	a.descend(dst, len(dst), 1)
 }

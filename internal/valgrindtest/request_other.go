@@ -1,0 +1,5 @@
+//go:build !amd64
+
+package valgrindtest
+
+func request(*[6]uintptr) uintptr { return 0 }
