@@ -69,11 +69,7 @@ func noError(t *testing.T, err error) {
 // compile returns both sides of the protocol for the sample's trees.
 func (s *sample) compile(t *testing.T) (*garble.Face, *garble.Garbler) {
 	t.Helper()
-	shape := &forest.Shape{Scores: s.Outputs}
-	for _, c := range s.Columns {
-		shape.Columns = append(shape.Columns, forest.Column{Bits: c.Bits, Weight: c.Weight})
-	}
-
+	shape := s.shape()
 	program, err := garble.Compile(shape, sampleTrees(), []int{0, 1, 2})
 	noError(t, err)
 	face, err := garble.NewFace(s.Module, shape, s.Outputs, s.AnswerBits, program.Sizes)

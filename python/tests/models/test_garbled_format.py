@@ -1,4 +1,4 @@
-"""A second client of garbled rows, which checks docs/FORMATS.md against the stored sample.
+"""A second client of garbled rows, which checks docs/FORMATS.md against the stored vectors.
 
 It follows the section "Garbled rows" and shares no code with the Go client. It does not run in
 constant time, so it must not be used with real rows.
@@ -11,8 +11,10 @@ import json
 import struct
 import unittest
 from pathlib import Path
+from typing import Any
 
 SAMPLE = Path(__file__).resolve().parents[3] / "internal/seal/garble/testdata/row-v1.json"
+VECTORS = SAMPLE.with_name("vectors-v1.json")
 
 
 def integer(data):
@@ -152,6 +154,8 @@ G = decode_point((4 * pow(5, -1, P) % P).to_bytes(32, "little"))
 
 # The client.
 
+BLOCKS_MAX = 64 * 2**20 // 16
+
 
 def sha256(data):
     """Return the SHA-256 digest as bytes."""
@@ -194,7 +198,7 @@ class Offer:
     """The public parameters of a model, and the layout that follows from them."""
 
     def __init__(self, fields):
-        """Read the offer from the fields of a sample."""
+        """Read the offer from the fields of a sample, or raise ValueError."""
         self.module = parse_digest(fields["module"])
         self.columns = [(column["bits"], 4 ** column["weight"]) for column in fields["columns"]]
         self.outputs = fields["outputs"]
@@ -202,6 +206,15 @@ class Offer:
         self.wires = fields["wires"]
         self.nodes = fields["nodes"]
         self.steps = fields["steps"]
+
+        comparators = sum(n for _, n in self.columns)
+        if not (1 <= self.outputs <= 16 and 8 <= self.answer_bits <= 16):
+            raise ValueError("the offer's outputs are out of range")
+        if self.wires < max(2, comparators) or not 1 <= self.steps <= min(self.nodes, self.wires):
+            raise ValueError("no forest has the offer's sizes")
+        # The networks have more switches than wires, so this bounds them before they are listed.
+        if self.wires > BLOCKS_MAX:
+            raise ValueError("an answer would exceed 64 MiB")
 
         self.digits = divide_up(sum(bits for bits, _ in self.columns), 4)
         self.depth = (self.wires - 1).bit_length()
@@ -219,6 +232,8 @@ class Offer:
         self.first_gate = 5 + 64 * self.digits
         self.first_edge = self.first_gate + comparisons + len(self.copy) + len(self.shuffle)
         self.answer_blocks = self.first_edge + (1 + 2 * self.nodes) * self.edge_blocks
+        if self.answer_blocks > BLOCKS_MAX:
+            raise ValueError("an answer would exceed 64 MiB")
 
 
 class Question:
@@ -250,9 +265,11 @@ class Evaluator:
     """The state of one evaluation of an answer."""
 
     def __init__(self, offer, answer):
-        """Check the answer's length and read its header."""
+        """Check the answer's length and its point, and read its header."""
         if len(answer) != 16 * offer.answer_blocks:
             raise ValueError("the answer has the wrong length")
+        if decode_point(answer[48:80]) is None:
+            raise ValueError("the answer's point is not on the curve")
 
         self.offer = offer
         self.table = blocks(answer)
@@ -270,9 +287,6 @@ class Evaluator:
     def transfer(self, question):
         """Decrypt a label for each of the row's bits."""
         point = decode_point(self.point)
-        if point is None:
-            raise ValueError("the answer's point is not on the curve")
-
         labels = []
         for i, digit in enumerate(question.digits):
             entry = 16 * i + digit
@@ -367,6 +381,54 @@ class Evaluator:
         return min(max(rounded / 2**28, -1), 1)
 
 
+def statement(seal: bytes, question: Question, answer: bytes) -> bytes:
+    """Return the digest that members sign for an answer."""
+    asked = labelled_digest(b"cerberus garbled question v1", b"".join(question.points))
+    return labelled_digest(b"cerberus garbled answer v1", seal, asked, sha256(answer))
+
+
+def receive(fields: dict[str, Any], answer: bytes) -> tuple[str, list[float] | None]:
+    """Take a client's steps for a sample, and return their outcome and any scores."""
+    failure = "invalid offer"
+    try:
+        offer = Offer(fields)
+
+        failure = "invalid answer"
+        evaluator = Evaluator(offer, answer)
+
+        question = Question(offer, fields["keys"], parse_digest(fields["seed"]))
+        signed = parse_digest(fields["statement"])
+        if statement(parse_digest(fields["seal"]), question, answer) != signed:
+            return "wrong statement", None
+
+        failure = "damaged"
+        return "success", evaluator.open(question)
+    except ValueError:
+        return failure, None
+
+
+class GarbledVectorsTest(unittest.TestCase):
+    """The documented client has the outcome of each public vector, as the Go client must."""
+
+    def test_vectors(self) -> None:
+        """Each change to the valid row fails at the stated check, or gives the stated scores."""
+        file = json.loads(VECTORS.read_bytes())
+        self.assertEqual(len({vector["expect"] for vector in file["vectors"]}), 5)
+
+        for vector in file["vectors"]:
+            fields = file["base"] | vector.get("replace", {})
+            answer = bytearray(base64.b64decode(fields["answer"]))
+            for flip in vector.get("flip", []):
+                for offset, mask in enumerate(bytes.fromhex(flip["hex"]), flip["offset"]):
+                    answer[offset] ^= mask
+            length = len(answer) + vector.get("grow", 0)
+
+            scores = fields["scores"] if vector["expect"] == "success" else None
+            with self.subTest(vector["name"]):
+                got = receive(fields, bytes(answer[:length].ljust(length, b"\0")))
+                self.assertEqual(got, (vector["expect"], scores))
+
+
 class GarbledFormatTest(unittest.TestCase):
     """The documented client agrees with the sample of version 1."""
 
@@ -381,18 +443,6 @@ class GarbledFormatTest(unittest.TestCase):
     def open(self, answer):
         """Evaluate an answer to the sample's question."""
         return Evaluator(self.offer, answer).open(self.question)
-
-    def statement(self, answer):
-        """Return the digest that members sign for an answer."""
-        seal = parse_digest(self.sample["seal"])
-        question = labelled_digest(b"cerberus garbled question v1", b"".join(self.question.points))
-        return labelled_digest(b"cerberus garbled answer v1", seal, question, sha256(answer))
-
-    def flip_bit(self, offset):
-        """Return the sample's answer with bit 0 of one byte flipped."""
-        answer = bytearray(self.answer)
-        answer[offset] ^= 1
-        return bytes(answer)
 
     def test_aes_matches_fips_197(self):
         """Both key sizes give the ciphertexts of appendix C."""
@@ -412,22 +462,9 @@ class GarbledFormatTest(unittest.TestCase):
 
     def test_statement(self):
         """The digests of the question and the answer give the stored statement."""
-        self.assertEqual(self.statement(self.answer), parse_digest(self.sample["statement"]))
+        got = statement(parse_digest(self.sample["seal"]), self.question, self.answer)
+        self.assertEqual(got, parse_digest(self.sample["statement"]))
 
-    def test_truncated_answer_is_refused(self):
-        """An answer must have the length that the offer implies."""
-        with self.assertRaisesRegex(ValueError, "wrong length"):
-            self.open(self.answer[:-16])
 
-    def test_damaged_label_is_refused(self):
-        """A wrong input label makes the walk end with a nonzero key."""
-        first_label = 5 + 4 * self.question.digits[0]
-        with self.assertRaisesRegex(ValueError, "damaged"):
-            self.open(self.flip_bit(16 * first_label))
-
-    def test_only_the_statement_detects_a_changed_value(self):
-        """The last edge's key does not authenticate the values."""
-        first_value = 16 * self.offer.first_edge + 24
-        answer = self.flip_bit(first_value + 3)
-        self.assertNotEqual(self.open(answer), self.sample["scores"])
-        self.assertNotEqual(self.statement(answer), parse_digest(self.sample["statement"]))
+if __name__ == "__main__":
+    unittest.main()
