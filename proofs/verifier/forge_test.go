@@ -278,6 +278,9 @@ func TestForgeLargeWire(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Public.Outputs[0].C[0].Limbs[0][0] = s.shifted(0, 0, 16)
+	// Now every equation holds, so only the range check stands in the way.
+	s.refused(t, "true projections of a matching output", forgery{wires: large},
+		verifier.ErrProjection)
 	s.refused(t, "projections of another wire", forgery{
 		wires: large,
 		rows: func(_ *reference, rows [][protocol.Rows]protocol.Row) {

@@ -101,6 +101,21 @@ func TestRedisLease(t *testing.T) {
 	a.wantRows(2, 1)
 }
 
+func TestEntrySizeHidesTheResults(t *testing.T) {
+	s, a, _ := startReplicas(t)
+	storedBytes := func(result string) int64 {
+		answer := func([]int) [][]byte { return [][]byte{[]byte(result)} }
+		if _, err := a.Do(t.Context(), a.request(result, 1), answer); err != nil {
+			t.Fatal(err)
+		}
+		return s.Client.StrLen(t.Context(), a.redisKey(result)).Val()
+	}
+
+	if short, long := storedBytes("no"), storedBytes("yes"); short == 0 || short != long {
+		t.Errorf("results of two lengths take %d and %d bytes in Redis", short, long)
+	}
+}
+
 func TestChangedEntriesAreRefused(t *testing.T) {
 	s, a, b := startReplicas(t)
 	b.config.Optional = true
