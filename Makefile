@@ -334,6 +334,41 @@ test-alerts: ## Check the alert rules, and that each fault fires one (needs prom
 	promtool test rules deploy/prometheus/alerts_test.yml deploy/prometheus/serve_test.yml
 	go test -count=1 -tags slow -run '^TestDoctor|^TestMonitoring' ./cmd/cerberus
 
+.PHONY: test-constant-time
+test-constant-time: ## Check with Valgrind that no branch or address depends on a row, a label or a key
+	@if [[ $$(go env GOOS GOARCH | xargs) != 'linux amd64' ]]; then
+		echo '$@: skipped: it needs linux/amd64'
+		exit 0
+	fi
+	command -v valgrind >/dev/null || { echo "$@: install Valgrind, such as Debian's valgrind" >&2; exit 2; }
+	CERBERUS_VALGRIND=valgrind go test -count=1 -vet=off -run '^TestConstantTime$$' \
+		./fhe/lattigo ./internal/seal/garble
+
+# GUARDS has names or patterns of patches in test/guards. Empty means all.
+GUARDS ?=
+
+.PHONY: test-guards
+test-guards: ## Remove each security check of test/guards in turn, and require that its test fails (needs valgrind and redis-server)
+	CERBERUS_VALGRIND=valgrind go run ./tools/guards $(foreach pattern,$(GUARDS),'$(pattern)')
+
+# ESTIMATOR is your checkout of github.com/malb/lattice-estimator.
+ESTIMATOR     ?=
+ESTIMATOR_ENV := bin/estimator-env
+
+$(ESTIMATOR_ENV)/installed: tools/lattice/requirements.txt
+	python3 -m venv $(ESTIMATOR_ENV)
+	$(ESTIMATOR_ENV)/bin/python -m pip install --quiet --no-compile --only-binary :all: -r $<
+	touch $@
+
+.PHONY: estimate-security
+estimate-security: ## Run the lattice estimator in ESTIMATOR=PATH on every parameter set (minutes; installs passagemath)
+	@if [[ ! -f '$(ESTIMATOR)/estimator/lwe.py' ]]; then
+		echo '$@: clone github.com/malb/lattice-estimator, and pass its path as ESTIMATOR=PATH' >&2
+		exit 2
+	fi
+	$(MAKE) --silent $(ESTIMATOR_ENV)/installed
+	go run ./tools/lattice | $(ESTIMATOR_ENV)/bin/python -B tools/lattice/estimate.py '$(ESTIMATOR)'
+
 .PHONY: sim
 sim: ## Simulate clusters with faults: SEEDS (200) seeds from START (1)
 	go run ./test/simulate -seeds $(SEEDS) -start $(START)
@@ -370,12 +405,12 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 
 .PHONY: check-python
 check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
-	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python examples test/mcp tools/site $(PEERS) \
+	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python examples test/mcp tools/lattice tools/site $(PEERS) \
 		cmd/internal/bench/tables
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
 		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
-		tools/site/build.py tools/site/python_api.py cmd/internal/bench/tables
+		tools/site/build.py tools/site/python_api.py tools/lattice/estimate.py cmd/internal/bench/tables
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache examples/quote
 
 SITE_TOOLS := $(TOOLS)/site

@@ -23,9 +23,10 @@ shards() {
 steps() {
   local listed target
   listed=$(
-    # CI runs the first in part.
+    # CI runs the first two in part.
     cat <<END
 1|test-node|test-node|SLOW=1
+4|test-guards|test-guards
 2|test-arm64|test-arm64|SLOW=1
 3|test-upgrade|test-upgrade
 3|test-service|test-service
@@ -86,6 +87,7 @@ obstacles() {
   test-node) programs npm ;;
   test-arm64) programs qemu-aarch64 jq clang wasm-ld ;;
   test-alerts) programs promtool ;;
+  test-guards) programs redis-server valgrind ;;
   test-scale) programs java ;;
   test-serve)
     programs curl grpcurl mvn

@@ -69,7 +69,7 @@ jobs:
           apt-get -qq update
           apt-get -qq install -y --no-install-recommends binutils-aarch64-linux-gnu bzip2 \
             chromium-headless-shell clang debootstrap fonts-noto-cjk fuse3 iproute2 jq lld nftables \
-            prometheus python3-venv qemu-user qemu-user-static redis-server \
+            prometheus python3-venv qemu-user qemu-user-static redis-server valgrind \
             rpm runc skopeo systemd-container umoci
       - *mamba
       - name: Install Rust and the Python packages

@@ -16,7 +16,8 @@
 // and the rare coefficient where that estimate is off by one is part of the reference result. The
 // divisions cannot be contracted, so the bytes are the same on every machine.
 //
-// The engine uses one core per run; it is written as a reference, not for speed. No client-side
-// code runs in constant time. The result of [DecryptVector] is for the key holder only: a party
-// that sees ciphertexts must not see it (IND-CPA-D).
+// The engine uses one core per run; it is written as a reference, not for speed. Of the
+// client's code, only the parts that docs/security/checks.md lists are tested to run in constant
+// time. The result of [DecryptVector] is for the key holder only: a party that sees ciphertexts
+// must not see it (IND-CPA-D).
 package lattigo
