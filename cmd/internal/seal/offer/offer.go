@@ -213,8 +213,8 @@ func (o *Offer) set(key, value string) {
 	}
 }
 
-// normalise removes a byte order mark, decodes the UTF-16 that it announces, and removes white space
-// around each line and around the text. No field begins or ends with any.
+// normalise removes a byte order mark, decodes the UTF-16 that it announces, and removes white
+// space around each line and around the text. No field begins or ends with any.
 func normalise(text []byte) string {
 	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
 	if err != nil {
