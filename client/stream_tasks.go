@@ -82,7 +82,7 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 		// A recorded task that has failed or was canceled stays so, and was refunded.
 		if !found || errors.As(err, new(endedError)) {
 			entry = journal.Entry{Size: n, Store: p.store, Price: b.price, Lost: lost, LostPrice: lostPrice}
-			if entry.Nonce, err = p.journal.NewNonce(); err == nil {
+			if err = p.journal.SetNonce(first.index, &entry); err == nil {
 				err = p.journal.Write(first.index, entry)
 			}
 			if o.nonce = entry.Nonce; err == nil {

@@ -175,8 +175,7 @@ func (f *flight) resize(ctx context.Context, questions int) error {
 	f.release(ctx)
 	f.query = nil
 
-	nonce, err := f.stream.cfg.Journal.NewNonce()
-	if err != nil {
+	if err := f.stream.cfg.Journal.SetNonce(f.payment.first, f.Entry); err != nil {
 		return err
 	}
 
@@ -186,7 +185,6 @@ func (f *flight) resize(ctx context.Context, questions int) error {
 	f.Rows = f.plannedRows[:min(len(f.plannedRows), questions-controls)]
 	f.Repeated = true
 
-	f.Entry.Nonce = nonce
 	f.Entry.Size = len(f.Rows)
 	f.Entry.Controls = controls
 	f.Entry.Question = abi.Digest{}

@@ -121,7 +121,7 @@ func (p *planner) plan(ctx context.Context, rows []Row) (*flight, error) {
 	if err != nil {
 		return nil, err
 	}
-	if entry.Nonce, err = cfg.Journal.NewNonce(); err != nil {
+	if err := cfg.Journal.SetNonce(rows[0].Index, &entry); err != nil {
 		return nil, err
 	}
 

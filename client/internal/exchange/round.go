@@ -155,6 +155,10 @@ func (f *flight) fetchAgain(ctx context.Context) error {
 		f.payment.forfeit(fmt.Sprintf("member %s has left the seal", member))
 		return f.replan()
 	}
+	if f.stream.cfg.Journal.HasExpired(f.Entry) {
+		f.payment.forfeit("their journal entry has expired")
+		return f.replan()
+	}
 
 	var call *members.Call
 	err := f.stream.outlast(ctx, f.round, func() (err error) {
@@ -225,12 +229,8 @@ func (f *flight) accept(call *members.Call, resp *cerberusv1.RunResponse) error 
 			"the author of %s", base.ErrVerification, call.Member, name)
 	}
 
-	// Each further answer to the same question could reveal more of the client's key. A protocol
-	// with nonces must tolerate that.
-	earlier := f.Entry.Answer
-	if f.protocol.NonceBytes == 0 && !earlier.IsZero() && earlier != digest {
-		return fmt.Errorf("%w: member %s has answered the same rows differently before; tell the "+
-			"author of %s", base.ErrVerification, call.Member, name)
+	if err := f.checkOnlyAnswer(call.Member, digest); err != nil {
+		return err
 	}
 
 	if amount, err := typed.ParseAmount(resp.GetBooking().GetAmount()); err == nil && !call.Online {
@@ -239,6 +239,23 @@ func (f *flight) accept(call *members.Call, resp *cerberusv1.RunResponse) error 
 	}
 	f.nonce = resp.GetNonce()
 	return f.payment.accept(answer, digest)
+}
+
+// checkOnlyAnswer returns an error if the block has had another answer, since each further one
+// could reveal more of the client's key. A protocol with nonces must tolerate that.
+func (f *flight) checkOnlyAnswer(member abi.Address, answer abi.Digest) error {
+	if f.protocol.NonceBytes > 0 {
+		return nil
+	}
+
+	cfg := &f.stream.cfg
+	if earlier := f.Entry.Answer; earlier.IsZero() || earlier == answer {
+		if ok, err := cfg.Journal.ClaimAnswer(f.Entry, answer); ok || err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("%w: member %s has answered the same rows differently before; tell the "+
+		"author of %s", base.ErrVerification, member, cfg.Name)
 }
 
 // cosign has a second member sign the answer, if one must. It does not look for a third member if

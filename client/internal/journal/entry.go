@@ -18,9 +18,13 @@ import (
 type Entry struct {
 	// Protocol names the block's protocol. It is empty for tasks and for CKKS.
 	Protocol string `json:"protocol,omitempty"`
-	// Nonce makes the encryption repeatable. It is stored in clear, so it must be combined with a
+	// Nonce makes the encryption repeatable. It may be stored in clear, so it must be combined with a
 	// secret. Without a journal it is nil, and the encryption takes fresh randomness.
-	Nonce []byte `json:"nonce"`
+	Nonce []byte `json:"nonce,omitempty"`
+	// Salt, if not nil, is stored instead of the nonce, which then also depends on the Day on which it
+	// was drawn, counted from 1970: see nonce.go. Earlier releases refuse an entry without a nonce.
+	Salt []byte `json:"salt,omitempty"`
+	Day  int    `json:"day,omitempty"`
 	// Key, if not zero, is the encrypted seed of a renewed key.
 	Key abi.Digest `json:"key,omitzero"`
 	// Size is the number of the table's rows in the inputs. Controls is the number of further rows,
@@ -82,8 +86,11 @@ func (e *Entry) valid() bool {
 			return false
 		}
 	}
-	return len(e.Nonce) == typed.NonceBytes && e.Size > 0 &&
-		min(e.Rows, e.Lost, e.Controls, e.FirstControl) >= 0
+
+	hasNonce := len(e.Nonce) == typed.NonceBytes && e.Salt == nil
+	hasSalt := len(e.Salt) == typed.NonceBytes && e.Nonce == nil
+	return (hasNonce || hasSalt) && e.Size > 0 &&
+		min(e.Day, e.Rows, e.Lost, e.Controls, e.FirstControl) >= 0
 }
 
 // PayAgain returns the event that warns of a second payment for some rows from an index on.

@@ -2,16 +2,15 @@ package journal
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -26,8 +25,11 @@ const folder = "tables"
 // nothing.
 type Journal struct {
 	env   *base.Env
+	name  string
 	files fileSystem
 	dir   string
+	// claimed is set once the store has a new digest of an answer.
+	claimed atomic.Bool
 
 	mu      sync.Mutex
 	entries map[int]Entry
@@ -46,7 +48,7 @@ func Open(env *base.Env, name, dir string, first int) (*Journal, error) {
 		return nil, fmt.Errorf("%w: %.80q is not a valid name of a journal", base.ErrUsage, name)
 	}
 	j := &Journal{
-		env: env, files: env.Store, dir: path.Join(folder, name),
+		env: env, name: name, files: env.Store, dir: path.Join(folder, name),
 		entries: make(map[int]Entry), unvisited: make(map[int]bool),
 	}
 
@@ -96,6 +98,12 @@ func (j *Journal) load(index int, file string) error {
 			file)
 	}
 
+	if e.Salt != nil {
+		e.Nonce = j.deriveNonce(index, &e)
+	} else {
+		e.Store = hideStoreID(e.Store)
+	}
+
 	j.sessions = append(j.sessions, e.Sessions...)
 	e.Sessions = nil
 	j.entries[index] = e
@@ -103,19 +111,13 @@ func (j *Journal) load(index int, file string) error {
 	return nil
 }
 
-// StoreID returns a random name of the client's store, or "" if the journal lies in that store.
-func (j *Journal) StoreID() string {
+// IsShared reports whether the journal lies outside the store, where others may write.
+func (j *Journal) IsShared() bool {
 	if j == nil {
-		return ""
+		return false
 	}
-	if _, shared := j.files.(sharedDir); !shared {
-		return ""
-	}
-
-	const file = "store.id"
-	_ = j.env.Store.Create(file, []byte(rand.Text())) // It usually exists.
-	id, _ := j.env.Store.Read(file)
-	return string(id)
+	_, shared := j.files.(sharedDir)
+	return shared
 }
 
 // TakeSessions returns the sessions of earlier runs, once.
@@ -129,19 +131,6 @@ func (j *Journal) TakeSessions() []Session {
 	sessions := j.sessions
 	j.sessions = nil
 	return sessions
-}
-
-// NewNonce returns the nonce for a new entry, or nil without a journal.
-func (j *Journal) NewNonce() ([]byte, error) {
-	if j == nil {
-		return nil, nil
-	}
-
-	nonce := make([]byte, typed.NonceBytes)
-	if _, err := io.ReadFull(j.env.Rand, nonce); err != nil {
-		return nil, fmt.Errorf("generate a nonce: %w", err)
-	}
-	return nonce, nil
 }
 
 // Find looks for the entry that begins at the first of some rows, whose indices the function gives.
@@ -206,7 +195,12 @@ func (j *Journal) Write(index int, e Entry) error {
 	if j == nil {
 		return nil
 	}
-	text, err := json.Marshal(e)
+
+	stored := e
+	if e.Salt != nil {
+		stored.Nonce = nil
+	}
+	text, err := json.Marshal(stored)
 	if err != nil {
 		return fmt.Errorf("encode a journal entry: %w", err)
 	}
@@ -267,9 +261,16 @@ func (j *Journal) AddKeySet(set abi.Digest, live func(abi.Digest) bool) error {
 	return j.files.Write(j.keySetFile(set), nil)
 }
 
-// Close removes the journal if it has no entries. No other call may be in progress.
+// Close removes the journal if it has no entries, and the digests of expired ones from the store.
+// No other call may be in progress.
 func (j *Journal) Close() {
-	if j == nil || len(j.entries) > 0 {
+	if j == nil {
+		return
+	}
+	if j.claimed.Load() {
+		j.sweepAnswers()
+	}
+	if len(j.entries) > 0 {
 		return
 	}
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -21,9 +22,18 @@ var storedEntry2 = strings.ReplaceAll(`{"key":"SUM","question":"SUM","answer":"S
 "controls":5,"first_control":9,"booked":715000,"lost":2,"lost_price":20000,"store":"S",`,
 	"SUM", "sha256:"+strings.Repeat("ab", 32)) + storedEntry[1:]
 
+func testIdentity(t *testing.T) *identity.Key {
+	t.Helper()
+	key, err := identity.GenerateKey(strings.NewReader(strings.Repeat("not random", 10)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key
+}
+
 func openEntry(t *testing.T, entry string) (*Journal, error) {
 	t.Helper()
-	env := &base.Env{Store: new(base.MemStore)}
+	env := &base.Env{Identity: testIdentity(t), Store: new(base.MemStore)}
 	if err := env.Store.Write("tables/run/286", []byte(entry)); err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +56,7 @@ func TestStoredJournal(t *testing.T) {
 	}
 	if e = j.entries[286]; e.Key[31] != 0xab || e.Question != e.Key || e.Answer != e.Key ||
 		e.Time != 1798632000 || e.Controls != 5 || e.FirstControl != 9 || e.Amount() != 715000 ||
-		e.Lost != 2 || e.LostPrice != 20000 || e.Store != "S" {
+		e.Lost != 2 || e.LostPrice != 20000 || e.Store != hideStoreID("S") {
 		t.Errorf("the journal has %+v", e)
 	}
 }
@@ -67,6 +77,7 @@ func TestSharedJournalNamesItsQuestions(t *testing.T) {
 func FuzzJournal(f *testing.F) {
 	f.Add(storedEntry)
 	f.Add(storedEntry2)
+	f.Add(storedEntry3)
 	f.Add(strings.Replace(storedEntry, `"use":1`, `"use":2`, 1))
 	f.Add(strings.Replace(storedEntry, `"id":"AAEC`, `"id":"`, 1))
 	f.Fuzz(func(t *testing.T, entry string) {
