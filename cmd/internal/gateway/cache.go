@@ -118,6 +118,7 @@ func (g *Gateway) completeEntry(
 	t.First = len(entry.Rows)
 	t.Count = t.Read.Len() - t.First
 	t.Journal, t.JournalDir = entry.Journal()
+	entry.RowBytes = job.RowBytes(b.Manifest().Answer, len(b.ReasonGroups()))
 
 	t.OnRows = func(rows []Row) error {
 		var group job.Result

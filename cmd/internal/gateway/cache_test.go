@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
@@ -80,6 +81,12 @@ func TestCacheContinuesASealedTable(t *testing.T) {
 
 	files, err := filepath.Glob(filepath.Join(cache.Dir, "*"))
 	r.check(err)
+	info, err := os.Stat(files[0])
+	r.check(err)
+	if want := 41 + 4096 + 4*job.RowBytes(b.Manifest.Answer, 0); info.Size() != int64(want) {
+		t.Errorf("the file has %d bytes, want %d", info.Size(), want)
+	}
+
 	r.check(os.Truncate(files[0], 100))
 	sheet, err = g.CachedRows(t.Context(), rows, cache)
 	if e := wantCode(t, err, gateway.CodeCacheDamaged); sheet != nil || e.Values["file"] != files[0] {

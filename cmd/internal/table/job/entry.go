@@ -49,6 +49,9 @@ type Entry struct {
 	// Result has the first rows of the job, or all of them if the entry is finished.
 	Result
 
+	// RowBytes is the result of [RowBytes] for the job's model. It must be set before rows are added.
+	RowBytes int
+
 	keys Keys
 	dir  string
 	name Name
@@ -208,7 +211,7 @@ func (e *Entry) write(position string, r Result) error {
 		return nil
 	}
 
-	data, err := e.keys.encrypt(e.name, position, r)
+	data, err := e.keys.encrypt(e.name, position, r, e.RowBytes)
 	if err == nil {
 		err = atomicfile.Write(e.path(position), data, 0o600)
 	}

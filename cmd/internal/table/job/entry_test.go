@@ -71,7 +71,7 @@ func TestEntryContinuesAndFinishes(t *testing.T) {
 func TestDamagedEntryIsReported(t *testing.T) {
 	keys, name := testKeys(), Name{1}
 	encrypt := func(k Keys, name Name, position string) []byte {
-		file, err := k.encrypt(name, position, group("repaid"))
+		file, err := k.encrypt(name, position, group("repaid"), 0)
 		check(t, err)
 		return file
 	}

@@ -14,9 +14,8 @@ const (
 	formatVersion = 1
 	// headerBytes is the length of the version and the nonce.
 	headerBytes = 1 + chacha20poly1305.NonceSizeX
-	// paddingBytes divides the length of every plaintext, which would otherwise reveal the label of
-	// a single row.
-	paddingBytes = 4096
+	// plaintextBytesMax is the plaintext of the largest file.
+	plaintextBytesMax = fileBytesMax - headerBytes - chacha20poly1305.Overhead
 )
 
 // A Result has consecutive rows of a job's result.
@@ -31,19 +30,22 @@ func (r *Result) add(next Result) {
 	r.Refused += next.Refused
 }
 
-// encrypt returns the file for some rows at a position in an entry.
-func (k Keys) encrypt(name Name, position string, r Result) ([]byte, error) {
-	var plaintext bytes.Buffer
-	compressor, _ := flate.NewWriter(&plaintext, flate.BestSpeed) // The level is valid.
+// encrypt returns the file for some rows at a position in an entry. rowBytes is [RowBytes].
+func (k Keys) encrypt(name Name, position string, r Result, rowBytes int) ([]byte, error) {
+	var compressed bytes.Buffer
+	compressor, _ := flate.NewWriter(&compressed, flate.BestSpeed) // The level is valid.
 	if err := errors.Join(json.NewEncoder(compressor).Encode(r), compressor.Close()); err != nil {
 		return nil, err
 	}
-	plaintext.Write(make([]byte, paddingBytes-plaintext.Len()%paddingBytes))
 
-	file := make([]byte, headerBytes, headerBytes+plaintext.Len()+k.aead.Overhead())
-	file[0] = formatVersion
-	_, _ = rand.Read(file[1:]) // It never fails.
-	return k.aead.Seal(file, file[1:], plaintext.Bytes(), associatedData(name, position)), nil
+	size := paddedBytes(len(r.Rows), rowBytes, compressed.Len())
+	file := make([]byte, headerBytes+size, headerBytes+size+k.aead.Overhead())
+	header, plaintext := file[:headerBytes], file[headerBytes:]
+	copy(plaintext, compressed.Bytes())
+
+	header[0] = formatVersion
+	_, _ = rand.Read(header[1:]) // It never fails.
+	return k.aead.Seal(header, header[1:], plaintext, associatedData(name, position)), nil
 }
 
 // decrypt reverses encrypt. It decompresses only authenticated data, which this identity wrote.
