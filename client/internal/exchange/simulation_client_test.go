@@ -1,6 +1,7 @@
 package exchange_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -187,7 +188,8 @@ func (w *world) config() exchange.Config {
 	}
 
 	var err error
-	if cfg.Journal, err = journal.Open(env, "table", "", w.delivered); err != nil {
+	cfg.Journal, err = journal.Open(env, cmp.Or(w.job, "table"), w.journalDir, w.delivered)
+	if err != nil {
 		w.t.Fatal(err)
 	}
 	return cfg

@@ -34,6 +34,8 @@ type scenario struct {
 	oneNode, controls bool
 	// failover is set for a [service].
 	failover bool
+	// job names the journal, which lies in the buyer's store unless a [storage] has journalDir.
+	job, journalDir string
 	// shift changes the values of all rows, and thus their scores.
 	shift byte
 }
