@@ -167,6 +167,9 @@ type Client struct {
 	lockMu      sync.Mutex
 	acceptNodes []string
 
+	// answerMemories has an [exchange.AnswerMemory] for each author's address.
+	answerMemories sync.Map
+
 	// keptNotices has a key for each notice of a kept version that was sent.
 	keptNotices sync.Map
 

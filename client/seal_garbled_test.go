@@ -32,6 +32,8 @@ func TestGarbled(t *testing.T) {
 	r := newStreamRig(t)
 	t.Run("answers without keys", r.garblesWithoutKeys)
 	t.Run("resumes with a new store", r.resumesGarbled)
+	t.Run("storage links no rows", r.storageLinksNoRows)
+	t.Run("bounds the responses", r.boundsResponses)
 	t.Run("always sends no ciphertext", r.alwaysGarbles)
 	t.Run("damage changes no call", r.damageChangesNoCall)
 	t.Run("pads the walk", r.padsTheWalk)

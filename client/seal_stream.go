@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/garbled"
@@ -31,6 +32,7 @@ func (b *Brain) newSealedStream(
 		Rows: table.Count, Together: table.Together, Memory: c.freeMemory(),
 		Journal: log, History: history, ProxyWait: &b.sealed.proxyWait, Withdrawn: table.Withdrawn,
 	}
+	cfg.AnswerMemory = c.answerMemory(cfg.Seal.Terms().Record.Author, cfg.Memory)
 	if controls != nil {
 		_, size := b.sealed.plans.BlockSize()
 		cfg.Controls = exchange.NewControls(len(controls), size, table.Count)
@@ -57,6 +59,14 @@ func (b *Brain) newSealedStream(
 	keys := ckks.NewTable(encryption)
 	cfg.Protocols = b.protocols(keys, controls)
 	return &sealedStream{brain: b, exchange: exchange.NewStream(cfg), keys: keys}
+}
+
+// answerMemory returns the memory that all Brains and versions of an author share. Each author has
+// its own, so that members who stall hold up no other author's calls.
+func (c *Client) answerMemory(author abi.Address, available int64) *exchange.AnswerMemory {
+	stored, _ := c.answerMemories.LoadOrStore(author, exchange.NewAnswerMemory(available))
+	memory, _ := stored.(*exchange.AnswerMemory)
+	return memory
 }
 
 // ckksConfig describes a table of the sealed Brain to its CKKS protocols.

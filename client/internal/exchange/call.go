@@ -98,7 +98,7 @@ func (c *call) attempt(ctx context.Context) (*cerberusv1.RunResponse, time.Durat
 
 	req := c.request(wait)
 	began := cfg.Env.Now()
-	resp, err := c.send(ctx, req)
+	resp, err := c.send(f.limitResponses(ctx), req)
 	took := cfg.Env.Now().Sub(began)
 
 	f.Stats.UploadBytes += int64(len(req.GetZero()))

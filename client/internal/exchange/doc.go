@@ -29,6 +29,10 @@
 //
 // A server withdraws the rows of a caller that has left. withdraw.go keeps them unpaid.
 //
+// # Memory
+//
+// If the author chooses the size of an answer, memory.go reserves it before the payment.
+//
 // # Guarantees
 //
 // The simulation in this package's tests injects faults at every step, and checks that
@@ -40,6 +44,8 @@
 //
 // With failover, it also checks that all vouchers together exceed the answered rows by no more than
 // the reported losses, and that no voucher is signed for a withdrawn row, also under overload.
+// With a hostile storage under the journal, it checks that jobs share no question, and that no key
+// opens more scores than it was made for.
 //
 // # Adding a protocol
 //

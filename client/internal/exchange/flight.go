@@ -31,6 +31,8 @@ type flight struct {
 	// round has the block's members, and unbook removes the block from their load.
 	round  *members.Round
 	unbook func()
+	// memory is held from before the preparation until the answer is opened or given up.
+	memory reservation
 	// endUpload releases [Stream.AwaitUpload]. It may be called repeatedly.
 	endUpload func()
 
@@ -68,6 +70,7 @@ func (s *Stream) newFlight(p *protocol, rows []Row, questions int, pay *payment)
 		},
 		stream: s, protocol: p, payment: pay, plannedRows: rows, plannedControls: pay.entry.Controls,
 		unopened: make(map[sessionKey]*voucher.Session), started: now(), endUpload: func() {},
+		memory: s.newReservation(p, questions),
 	}
 }
 
@@ -95,6 +98,9 @@ func (f *flight) run(ctx context.Context) (SignedAnswer, error) {
 
 	if f.Resumed && f.payment.state == unpaid {
 		return SignedAnswer{}, errReplan
+	}
+	if err := f.memory.acquire(ctx); err != nil {
+		return SignedAnswer{}, f.explain(ctx, err)
 	}
 	if err := f.checkWanted(); err != nil {
 		return SignedAnswer{}, err

@@ -48,7 +48,14 @@ func (j *Job) run(ctx context.Context) (answers []*Answer, err error) {
 	j.first = nil // If it is replaced, its encoded rows must not stay in memory.
 
 	for {
+		if !f.memory.tryAcquire() {
+			openEarly(ctx, answers)
+		}
+
 		signed, err := f.run(ctx)
+		if err != nil {
+			f.memory.release()
+		}
 		if errors.Is(err, errReplan) || errors.Is(err, errWithdrawn) {
 			rows = s.wanted(rows)
 			if f, err = f.successor(ctx, rows); err != nil {
@@ -68,6 +75,9 @@ func (j *Job) run(ctx context.Context) (answers []*Answer, err error) {
 			return answers, err
 		}
 
+		if len(answers) > 0 {
+			answers[len(answers)-1].next = answer
+		}
 		answers = append(answers, answer)
 		rows = rows[answer.len():]
 		if len(rows) == 0 || j.partial {
@@ -75,6 +85,16 @@ func (j *Job) run(ctx context.Context) (answers []*Answer, err error) {
 		}
 		if f, err = s.planBlock(ctx, rows, false); err != nil {
 			return answers, err
+		}
+	}
+}
+
+// openEarly opens the answers that hold memory. They keep their outcomes for the job's caller, so
+// no further call depends on one.
+func openEarly(ctx context.Context, answers []*Answer) {
+	for _, a := range answers {
+		if a.flight.memory.held {
+			_, _ = a.Open(context.WithoutCancel(ctx))
 		}
 	}
 }
@@ -92,11 +112,17 @@ func (f *flight) successor(ctx context.Context, rows []Row) (*flight, error) {
 	return next, nil
 }
 
-// An Answer is the paid and signed answer to a block.
+// An Answer is the paid and signed answer to a block. It may hold a part of an [AnswerMemory], so a
+// job's answers must be opened, in order, up to the first error.
 type Answer struct {
-	flight  *flight
-	signed  SignedAnswer
+	flight *flight
+	signed SignedAnswer
+	// next is the following answer of the same job.
+	next *Answer
+
+	// One of these is set once it has been opened.
 	outcome *Outcome
+	err     error
 }
 
 // An Outcome is an opened [Answer].
@@ -118,12 +144,21 @@ func (a *Answer) len() int { return min(len(a.flight.Rows), a.flight.Questions) 
 // Rows returns the answered rows.
 func (a *Answer) Rows() []Row { return a.flight.Rows[:a.len()] }
 
-// Open opens the answer. It makes no call, and its duration must not delay one.
+// Open opens the answer. It makes no call, and may delay one only by the memory that it holds.
 func (a *Answer) Open(ctx context.Context) (*Outcome, error) {
-	if a.outcome != nil {
-		return a.outcome, nil
+	if a.outcome == nil && a.err == nil {
+		a.outcome, a.err = a.open(ctx)
+		a.signed.data = nil
+		a.flight.memory.release()
 	}
 
+	for later := a.next; a.err != nil && later != nil; later = later.next {
+		later.flight.memory.release()
+	}
+	return a.outcome, a.err
+}
+
+func (a *Answer) open(ctx context.Context) (*Outcome, error) {
 	f := a.flight
 	f.Stats.Watch.Skip()
 	replies, err := f.query.Open(ctx, a.signed)
@@ -139,11 +174,10 @@ func (a *Answer) Open(ctx context.Context) (*Outcome, error) {
 
 	f.Stats.Watch.Lap(&f.Stats.Decrypt)
 	f.Stats.Total = base.Millis(f.stream.cfg.Env.Now().Sub(f.started))
-	a.outcome = &Outcome{
+	return &Outcome{
 		Replies: replies, Costs: a.costs(), Protocol: f.protocol.Name, Signers: a.signed.signers,
 		Stats: f.Stats,
-	}
-	return a.outcome, nil
+	}, nil
 }
 
 // costs divides the block's payments among its rows. The first rows take the remainders.

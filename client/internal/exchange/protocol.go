@@ -62,6 +62,9 @@ type Limits struct {
 	// UploadBytes is the size of a call's inputs, and KeyBytes that of the keys that each member must
 	// load first. MemoryBytes is the client's memory for preparing a call.
 	UploadBytes, KeyBytes, MemoryBytes int64
+	// RowAnswerBytes, if not 0, is the size of the answer to each question, which a block then
+	// reserves: see memory.go. [Query.Open] must take the same time for all scores.
+	RowAnswerBytes int64
 	// PartBytes, if not 0, is the size of the parts in which members send an answer. There can be
 	// 256, which the query receives joined.
 	PartBytes int

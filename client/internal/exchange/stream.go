@@ -25,7 +25,7 @@ const (
 	largeUploadBytes = 2 << 30
 )
 
-// Config describes a [Stream]. The fields from Journal on are optional.
+// Config describes a [Stream]. The fields from AnswerMemory on are optional.
 type Config struct {
 	members.Config
 
@@ -48,6 +48,9 @@ type Config struct {
 	Together bool
 	// Memory is the memory that this machine has available.
 	Memory int64
+
+	// AnswerMemory is shared by the streams of one author's Brains.
+	AnswerMemory *AnswerMemory
 
 	Journal  *journal.Journal
 	Controls *Controls

@@ -50,6 +50,7 @@ func (p *Protocol) Limits() exchange.Limits {
 	return exchange.Limits{
 		Name: Name, MinRows: 1, MaxRows: p.Face.RowsMax(), ResumeOnly: p.ResumeOnly, Hint: p.Hint,
 		PartBytes: garble.PartBytes, NonceBytes: len(garble.Nonce{}), ShortLived: true, Slow: true,
+		RowAnswerBytes: int64(p.Face.AnswerBytes()),
 	}
 }
 

@@ -64,7 +64,7 @@ func (c *Cluster) directTo(node *url.URL) *failover {
 }
 
 func (c *Cluster) newConn(via *failover, id typed.Cluster, mode RetryMode) Conn {
-	signer := identity.NewTransport(monitor{via}, c.env.Identity, c.env.Now, c.env.Rand)
+	signer := identity.NewTransport(limiter{monitor{via}}, c.env.Identity, c.env.Now, c.env.Rand)
 	signer.SetCluster(id[:])
 
 	options := []connect.ClientOption{

@@ -1,0 +1,52 @@
+package client_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/cerberus-host/cerberus/client"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// boundsResponses has a member add an unknown field of a megabyte to a valid answer.
+func (r *streamRig) boundsResponses(t *testing.T) {
+	u := r.sellGarbled(t, 1, 2)
+	b := orPanic(u.openGarbled(t, client.GarbledAlways))
+	unknown := protowire.AppendTag(nil, 1000, protowire.BytesType)
+	unknown = protowire.AppendBytes(unknown, make([]byte, 1<<20))
+
+	for encoding, want := range map[string]string{"identity": "limit", "gzip": "is compressed"} {
+		u.around = func(_ *cerberusv1.RunRequest, send sendFunc) (*http.Response, error) {
+			resp, err := send()
+			if err != nil || resp.StatusCode != http.StatusOK {
+				return resp, err
+			}
+
+			body := append(orPanic(io.ReadAll(resp.Body)), unknown...)
+			if encoding == "gzip" {
+				var compressed bytes.Buffer
+				w := gzip.NewWriter(&compressed)
+				orPanic(w.Write(body))
+				err = w.Close()
+				body = compressed.Bytes()
+			}
+
+			err = errors.Join(err, resp.Body.Close())
+			resp.Header.Set("Content-Encoding", encoding)
+			resp.Body = io.NopCloser(bytes.NewReader(body))
+			return resp, err
+		}
+
+		_, err := b.Ask(t.Context(), []byte(`{"x": 0}`))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("a response beyond its reservation, with the encoding %s: %v", encoding, err)
+		}
+	}
+}
