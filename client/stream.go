@@ -58,6 +58,7 @@ type Stream struct {
 	// JournalDir, if not empty, is a directory that holds the journal instead of the store. A client
 	// with the same identity but another store can then continue the stream. If it cannot decrypt a
 	// recorded answer, it sends the event "pay again", and reports those rows in [Cost.Lost].
+	// Unless its storage is trusted, tables with different rows need different names in Journal.
 	JournalDir string
 	// Controls, if not nil, are at least 32 known rows, some of which are hidden in each block of
 	// sealed exact trees or a sealed linear model. They count and cost as questions. If one gets
