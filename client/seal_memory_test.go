@@ -3,17 +3,42 @@ package client_test
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"io"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/cerberus-host/cerberus/client"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
+
+// waitsForMemory asks a second row while the first has all memory of the Brain's author.
+func (r *streamRig) waitsForMemory(t *testing.T) {
+	u := r.sellGarbled(t, 1, 2)
+	b := orPanic(u.openGarbled(t, client.GarbledAlways))
+	u.LimitAnswerMemory(b.Seal().Author, 1)
+
+	u.beforeCall(func() {
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+
+		h := new(heard)
+		_, err := b.Ask(client.WithEvents(ctx, h.tell), []byte(`{"x": 0}`))
+		if err == nil || h.has("encrypt") {
+			t.Errorf("the second row has not waited: %v", err)
+		}
+	})
+
+	for range 2 {
+		orPanic(b.Ask(t.Context(), []byte(`{"x": 0}`)))
+	}
+	r.checkBooks(t, u, 20_000, "0.02")
+}
 
 // boundsResponses has a member add an unknown field of a megabyte to a valid answer.
 func (r *streamRig) boundsResponses(t *testing.T) {

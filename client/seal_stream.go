@@ -64,7 +64,10 @@ func (b *Brain) newSealedStream(
 // answerMemory returns the memory that all Brains and versions of an author share. Each author has
 // its own, so that members who stall hold up no other author's calls.
 func (c *Client) answerMemory(author abi.Address, available int64) *exchange.AnswerMemory {
-	stored, _ := c.answerMemories.LoadOrStore(author, exchange.NewAnswerMemory(available))
+	const sizeMin, sizeMax = 128 << 20, 1 << 30
+	size := min(max(available/4, sizeMin), sizeMax)
+
+	stored, _ := c.answerMemories.LoadOrStore(author, exchange.NewAnswerMemory(size))
 	memory, _ := stored.(*exchange.AnswerMemory)
 	return memory
 }

@@ -19,8 +19,6 @@ import (
 // all scores, so the wait reveals none.
 
 const (
-	// An AnswerMemory has a quarter of the available memory, within these bounds.
-	answerMemoryMin, answerMemoryMax = 128 << 20, 1 << 30
 	// answerCopies allows for an answer both as it was received and as it was joined or decoded.
 	answerCopies = 2
 	// responseFieldsBytes bounds a member's response apart from the answer.
@@ -34,9 +32,8 @@ type AnswerMemory struct {
 	free *semaphore.Weighted
 }
 
-// NewAnswerMemory returns an AnswerMemory for a machine with some bytes available.
-func NewAnswerMemory(available int64) *AnswerMemory {
-	size := min(max(available/4, answerMemoryMin), answerMemoryMax)
+// NewAnswerMemory returns an AnswerMemory of some bytes.
+func NewAnswerMemory(size int64) *AnswerMemory {
 	return &AnswerMemory{size: size, free: semaphore.NewWeighted(size)}
 }
 

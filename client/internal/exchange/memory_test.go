@@ -11,10 +11,12 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/members"
 )
 
-// largeAnswers returns a protocol of which the least [exchange.AnswerMemory] holds some rows.
+const memoryBytes = 128 << 20
+
+// largeAnswers returns a protocol of which memoryBytes hold some rows, in two copies each.
 func largeAnswers(rows int64) plaintext {
 	p := salted
-	p.limits.RowAnswerBytes = 64 << 20 / rows
+	p.limits.RowAnswerBytes = memoryBytes / 2 / rows
 	return p
 }
 
@@ -23,7 +25,7 @@ func runLimited(t *testing.T, rows int64, use func(*service)) *service {
 	t.Helper()
 	sc := scenario{members: 3, protocols: []exchange.Protocol{largeAnswers(rows)}}
 	return runService(t, sc, noFaults, func(s *service) {
-		s.cfg.AnswerMemory = exchange.NewAnswerMemory(0)
+		s.cfg.AnswerMemory = exchange.NewAnswerMemory(memoryBytes)
 		use(s)
 	})
 }
@@ -77,8 +79,8 @@ func TestMemoryDelaysNoCallThatFits(t *testing.T) {
 	}
 }
 
-// withLimitedStream calls use with a stream of a table, whose memory holds the answers to some rows.
-// All of it must be free in the end.
+// withLimitedStream calls use with the stream of a table. All of its memory must be free in the
+// end.
 func withLimitedStream(
 	t *testing.T, p exchange.Protocol, faults schedule, use func(*world, *exchange.Stream),
 ) {
@@ -86,7 +88,7 @@ func withLimitedStream(
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, scenario{rows: 3, members: 2, protocols: []exchange.Protocol{p}}, faults)
 		cfg := w.config()
-		cfg.AnswerMemory = exchange.NewAnswerMemory(0)
+		cfg.AnswerMemory = exchange.NewAnswerMemory(memoryBytes)
 		s := exchange.NewStream(cfg)
 		defer s.Close()
 

@@ -1,0 +1,11 @@
+package client
+
+import (
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/exchange"
+)
+
+// LimitAnswerMemory sets the memory for the garbled answers of an author's Brains.
+func (c *Client) LimitAnswerMemory(author abi.Address, bytes int64) {
+	c.answerMemories.Store(author, exchange.NewAnswerMemory(bytes))
+}
