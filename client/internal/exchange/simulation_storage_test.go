@@ -240,6 +240,7 @@ func (q keyedQuery) Open(ctx context.Context, answer exchange.SignedAnswer) ([]a
 // TestHostileStorage puts each state of a finished job's journal into another job, and then back
 // into its own, with each edit.
 func TestHostileStorage(t *testing.T) {
+	t.Parallel()
 	for _, attack := range edits {
 		t.Run(attack.name, func(t *testing.T) {
 			t.Parallel()
@@ -247,6 +248,7 @@ func TestHostileStorage(t *testing.T) {
 		})
 	}
 	t.Run("garbled rows", func(t *testing.T) {
+		t.Parallel()
 		withStorage(t, salted, func(s *storage) { s.replayAll(keep, 0) })
 	})
 }
