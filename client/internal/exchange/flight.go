@@ -31,6 +31,8 @@ type flight struct {
 	// round has the block's members, and unbook removes the block from their load.
 	round  *members.Round
 	unbook func()
+	// memory is held from before the preparation until the answer is opened or given up.
+	memory reservation
 	// endUpload releases [Stream.AwaitUpload]. It may be called repeatedly.
 	endUpload func()
 
@@ -68,6 +70,7 @@ func (s *Stream) newFlight(p *protocol, rows []Row, questions int, pay *payment)
 		},
 		stream: s, protocol: p, payment: pay, plannedRows: rows, plannedControls: pay.entry.Controls,
 		unopened: make(map[sessionKey]*voucher.Session), started: now(), endUpload: func() {},
+		memory: s.newReservation(p, questions),
 	}
 }
 
@@ -95,6 +98,9 @@ func (f *flight) run(ctx context.Context) (SignedAnswer, error) {
 
 	if f.Resumed && f.payment.state == unpaid {
 		return SignedAnswer{}, errReplan
+	}
+	if err := f.memory.acquire(ctx); err != nil {
+		return SignedAnswer{}, f.explain(ctx, err)
 	}
 	if err := f.checkWanted(); err != nil {
 		return SignedAnswer{}, err
@@ -175,8 +181,7 @@ func (f *flight) resize(ctx context.Context, questions int) error {
 	f.release(ctx)
 	f.query = nil
 
-	nonce, err := f.stream.cfg.Journal.NewNonce()
-	if err != nil {
+	if err := f.stream.cfg.Journal.SetNonce(f.payment.first, f.Entry); err != nil {
 		return err
 	}
 
@@ -186,7 +191,6 @@ func (f *flight) resize(ctx context.Context, questions int) error {
 	f.Rows = f.plannedRows[:min(len(f.plannedRows), questions-controls)]
 	f.Repeated = true
 
-	f.Entry.Nonce = nonce
 	f.Entry.Size = len(f.Rows)
 	f.Entry.Controls = controls
 	f.Entry.Question = abi.Digest{}

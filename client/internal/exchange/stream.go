@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/client/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -24,7 +25,7 @@ const (
 	largeUploadBytes = 2 << 30
 )
 
-// Config describes a [Stream]. The fields from Journal on are optional.
+// Config describes a [Stream]. The fields from AnswerMemory on are optional.
 type Config struct {
 	members.Config
 
@@ -47,6 +48,9 @@ type Config struct {
 	Together bool
 	// Memory is the memory that this machine has available.
 	Memory int64
+
+	// AnswerMemory is shared by the streams of one author's Brains.
+	AnswerMemory *AnswerMemory
 
 	Journal  *journal.Journal
 	Controls *Controls
@@ -204,7 +208,10 @@ var ErrBusy = errors.New("wait for the running blocks")
 // [ErrBusy].
 func (s *Stream) Plan(ctx context.Context, rows []Row, busy bool) (*Job, error) {
 	for _, old := range s.cfg.Journal.TakeSessions() {
-		s.newRound().CloseLost(ctx, old.Member, old.Use, [typed.NonceBytes]byte(old.ID), old.Expires)
+		lost := voucher.LostSession{
+			ID: [typed.NonceBytes]byte(old.ID), Expires: old.Expires, Trusted: !s.cfg.Journal.IsShared(),
+		}
+		s.newRound().CloseLost(ctx, old.Member, old.Use, lost)
 	}
 
 	controls := s.cfg.Controls
