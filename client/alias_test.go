@@ -49,6 +49,7 @@ func TestProblemCodes(t *testing.T) {
 	for want, got := range map[string]string{
 		client.ProblemNoKey:       base.ProblemNoKey,
 		client.ProblemNotAsked:    base.ProblemNotAsked,
+		client.ProblemSigner:      base.ProblemSigner,
 		client.ProblemOneNode:     base.ProblemOneNode,
 		client.ProblemPrice:       base.ProblemPrice,
 		client.ProblemRefused:     base.ProblemRefused,

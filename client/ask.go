@@ -97,9 +97,10 @@ type Result struct {
 // A language Brain answers without a task and without a proof, as in [Language.Ask].
 //
 // A sealed Brain answers without a task, too. Its answer is decrypted only if two members have
-// signed it ([OpenOptions.OneNode]). Members that lie together can hide parts of the secret key in
-// a score, so keep scores from them, and do not ask again or stop asking because of one. For
-// exact trees and linear models they may see one decision for each row: see SECURITY.md.
+// signed it ([OpenOptions.OneNode]), whom the author chooses ([OpenOptions.Signers]). Members that
+// lie together can hide parts of the secret key in a score, so keep scores from them, and do not
+// ask again or stop asking because of one. For exact trees and linear models they may see one
+// decision for each row: see SECURITY.md.
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
 	defer b.client.closing(ctx, &err)
 	if b.language != nil {

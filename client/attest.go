@@ -88,6 +88,9 @@ type Attestation struct {
 	HonestBits int `json:"honest_bits"`
 	// Members is the number of members that signed the answer of a sealed Brain.
 	Members int `json:"members,omitempty"`
+	// Signer is one of [OpenOptions.Signers] that is among them. If it is zero, the author has chosen
+	// all of them, so that two signatures protect against a faulty node, but not against the author.
+	Signer abi.Address `json:"signer,omitzero"`
 	// Bundle is the argument of [Client.ExportBundle]. It is set if the call that asked has verified
 	// the proof.
 	Bundle abi.Digest `json:"-"`

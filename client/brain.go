@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -63,6 +64,11 @@ type OpenOptions struct {
 	// TwoSigners requires the second signature even of a seal that this client has only seen with one
 	// member. It is for seals whose name another party has chosen. OneNode overrides it.
 	TwoSigners bool
+	// Signers, if not empty, are members of which one must sign every answer. The author chooses a
+	// seal's members ([Seal.Members]), so only this protects against the author. With OneNode, one of
+	// them must give the answer. While none is a member and present, questions fail before any payment.
+	// A public Brain is refused with [ErrUsage].
+	Signers []abi.Address
 	// NoLongBlocks keeps the tables of sealed trees in blocks of at most 4,096 rows. They are then
 	// several times slower, but the safety of a key does not rest on the secret order of its rows.
 	NoLongBlocks bool
@@ -161,6 +167,9 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if opts.GuestTime < 0 {
 		return nil, fmt.Errorf("%w: OpenOptions.GuestTime is negative", ErrUsage)
 	}
+	if slices.ContainsFunc(opts.Signers, abi.Address.IsZero) {
+		return nil, fmt.Errorf("%w: OpenOptions.Signers has the zero address", ErrUsage)
+	}
 	regions, err := parseRegions(opts.Regions)
 	err = cmp.Or(err, opts.Payment.check(), opts.checkOutsource(), opts.Garbled.Check())
 	if err != nil {
@@ -176,9 +185,13 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		return nil, err
 	}
 	found, s, err := c.findAny(ctx, name, pin,
-		SealOptions{Author: opts.Author, AcceptNew: opts.AcceptNew})
+		SealOptions{Author: opts.Author, AcceptNew: opts.AcceptNew}, opts.Signers...)
 	if err != nil {
 		return nil, err
+	}
+	if s == nil && len(opts.Signers) > 0 {
+		return nil, fmt.Errorf("%w: %s is a public Brain, which has no members; ask it without --signer",
+			ErrUsage, name)
 	}
 	if pin == nil && !opts.AcceptNew {
 		found = c.preferPinned(status.cluster, name, found)

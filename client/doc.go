@@ -111,8 +111,9 @@
 //
 // Messages name command-line flags. In this package --accept-new is [OpenOptions.AcceptNew],
 // --attest is [OpenOptions.Attest], --guest-time is [OpenOptions.GuestTime],
-// --allow-development-setup is [OpenOptions.AllowDevelopmentSetup], --with is a [Source], and
-// `cerberus setup trust` is [Client.TrustSetupDigest].
+// --allow-development-setup is [OpenOptions.AllowDevelopmentSetup], --signer is
+// [OpenOptions.Signers], --with is a [Source], and `cerberus setup trust` is
+// [Client.TrustSetupDigest].
 //
 // # Caveats
 //

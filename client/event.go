@@ -10,6 +10,8 @@ import (
 //
 // [Client.Open] has "fetch module", "compile module" and, for a Brain with weights, "fetch model".
 // "kept version" warns once that the Brain keeps the pinned version, but another is active.
+// "members changed" warns that a sealed Brain has other members than at its last use, also during a
+// question.
 //
 // A question has these phases, in this order. More detailed phases occur between them, and later
 // versions may add others.

@@ -49,6 +49,8 @@ const (
 	// ProblemOneNode means that only one node signs for a library, list or sealed Brain that requires
 	// two. Values: library, list or seal; node. To proceed, set the option OneNode.
 	ProblemOneNode = "one_node"
+	// ProblemSigner means that none of [OpenOptions.Signers] is a member of the seal. Values: seal.
+	ProblemSigner = "signer"
 	// ProblemSetupUntrusted means that the user does not trust the setup of a proof. Values: digest,
 	// kind. To trust it, call [Client.TrustSetupDigest].
 	ProblemSetupUntrusted = "setup_untrusted"

@@ -53,6 +53,8 @@ type Seal struct {
 	Bytes int64 `json:"bytes"`
 
 	signed *seal.Signed
+	// keptFor, if not empty, is the name from which a pinned module was followed to this seal.
+	keptFor string
 }
 
 // SealOptions say which seal a client accepts under a name.

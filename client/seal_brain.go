@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
+	"github.com/cerberus-host/cerberus/client/internal/members"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
@@ -28,8 +30,10 @@ const sealedPrefix = "sealed-"
 // [Description].
 type sealedBrain struct {
 	seal *sealRef
-	// oneNode and twoSigners are those of [OpenOptions].
+	// oneNode, twoSigners and signers are those of [OpenOptions].
 	oneNode, twoSigners bool
+	signers             members.Signers
+	history             *memberHistory
 	// pinned reports that the Brain was opened by its digest.
 	pinned bool
 	// proxyWait is [exchange.Config.ProxyWait].
@@ -79,9 +83,9 @@ func (b *Brain) BlockRows() int {
 func (d *Description) Sealed() bool { return d.brain.Sealed() }
 
 // findAny returns the public Brain or else the sealed Brain of a name or number. Only a seal has an
-// author, so a caller that names one gets no public Brain.
+// author, so a caller that names one gets no public Brain. signers are those of findVersion.
 func (c *Client) findAny(
-	ctx context.Context, name string, pin *abi.Digest, opts SealOptions,
+	ctx context.Context, name string, pin *abi.Digest, opts SealOptions, signers ...abi.Address,
 ) (*found, *Seal, error) {
 	var public error
 	if opts.Author.IsZero() {
@@ -109,12 +113,13 @@ func (c *Client) findAny(
 	case s.Kind != SealBrain:
 		return nil, nil, fmt.Errorf("%w: %s %w", ErrUsage, s.Name, wording.ErrSealedList)
 	case pin != nil && *pin != s.Subject:
-		kept := c.findVersion(ctx, s, *pin)
+		kept := c.findVersion(ctx, s, *pin, signers)
 		if kept == nil {
 			return nil, nil, fmt.Errorf("%w: Brain %s runs %s, %w %s, which its author no longer offers",
 				ErrRefused, s.Name, s.Subject, ErrNotPinned, pin)
 		}
 		c.noticeKeptSeal(ctx, s, kept)
+		kept.keptFor = s.Name
 		s = kept
 	}
 	record := &cerberusv1.Brain{Number: uint32(s.Brain), Name: s.Name, Price: s.Price}
@@ -129,7 +134,12 @@ func (b *Brain) openSealed(
 	b.sealed = &sealedBrain{
 		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
 		options:    ckks.Options{NoLongBlocks: opts.NoLongBlocks, LimitKeyUse: opts.LimitKeyUse},
-		twoSigners: opts.TwoSigners,
+		twoSigners: opts.TwoSigners, signers: slices.Clone(opts.Signers),
+		history: &memberHistory{client: b.client, name: cmp.Or(s.keptFor, s.Name)},
+	}
+	b.sealed.history.note(ctx, s.signed)
+	if err := b.sealed.signers.Check(s.signed); err != nil {
+		return nil, err
 	}
 	if opts.TwoSigners && !opts.OneNode && len(s.Members) == 1 {
 		return nil, b.checkAlone(s.signed)

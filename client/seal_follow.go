@@ -64,6 +64,8 @@ func (r *sealRef) returnToFirstName(ctx context.Context, c *Client) bool {
 type sealSource struct {
 	client *Client
 	ref    atomic.Pointer[sealRef]
+	// brain is nil for a list.
+	brain *sealedBrain
 }
 
 func (c *Client) newSealSource(ref *sealRef) *sealSource {
@@ -77,13 +79,24 @@ func (s *sealSource) Terms() members.Terms {
 	return members.Terms{Record: newest.signed, Brain: newest.Brain, Price: newest.Price}
 }
 
-func (s *sealSource) Refresh(ctx context.Context) { s.ref.Load().refresh(ctx, s.client) }
+func (s *sealSource) Refresh(ctx context.Context) {
+	s.ref.Load().refresh(ctx, s.client)
+	s.noteMembers(ctx)
+}
+
+func (s *sealSource) noteMembers(ctx context.Context) {
+	if s.brain != nil {
+		s.brain.history.note(ctx, s.Terms().Record)
+	}
+}
 
 // renew is like Refresh. After a release, a table that has begun also follows its module to the
 // name under which the author keeps it. So does every question to a Brain that is pinned by its
 // digest, until the first name offers the module again.
-func (s *sealSource) renew(ctx context.Context, pinned, begun bool) {
-	ref := s.ref.Load()
+func (s *sealSource) renew(ctx context.Context, begun bool) {
+	defer s.noteMembers(ctx)
+
+	ref, pinned := s.ref.Load(), s.brain.pinned
 	if pinned && ref.returnToFirstName(ctx, s.client) {
 		return
 	}
@@ -94,7 +107,7 @@ func (s *sealSource) renew(ctx context.Context, pinned, begun bool) {
 	}
 
 	old := ref.Load()
-	switch kept := s.client.findVersion(ctx, old, old.Subject); {
+	switch kept := s.client.findVersion(ctx, old, old.Subject, s.brain.signers); {
 	case kept == nil:
 	case pinned:
 		ref.Store(kept)

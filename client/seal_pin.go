@@ -22,6 +22,9 @@ type sealPin struct {
 	Newest map[abi.Address]seenSeal `json:"newest"`
 	// Several is set for good once a record of the name has had more than one member.
 	Several bool `json:"several_members,omitempty"`
+	// Modules has the modules that were opened by the name, and LatestModule is the last new one.
+	Modules      map[abi.Digest]seenModule `json:"modules,omitempty"`
+	LatestModule abi.Digest                `json:"latest_module,omitzero"`
 }
 
 type seenSeal struct {
@@ -113,25 +116,18 @@ func (c *Client) SealAuthors() (map[string]abi.Address, error) {
 	return authors, nil
 }
 
-// checkAlone returns an error unless the user accepts the word of a seal's only member.
+// checkAlone returns an error unless the user accepts the word of a seal's only member. A user who
+// has seen several members has not agreed to that.
 func (b *Brain) checkAlone(s *seal.Signed) error {
+	cause := "has only one member, so no second one checks its answers"
 	if !b.sealed.twoSigners {
-		return b.client.checkAlwaysAlone(s)
+		several, err := b.sealed.history.hadSeveral(s)
+		if !several {
+			return err
+		}
+		cause = "had several members and now has one"
 	}
-	return base.Explain(fmt.Errorf("%w: %s has only one member, so no second one checks its answers; "+
-		"to trust that member alone, retry with --one-node", ErrRefused, s.Name),
-		ProblemOneNode, "seal", s.Name)
-}
 
-// checkAlwaysAlone refuses a seal with one member if this client has seen its name with several.
-// Its user has not agreed to the word of one member then.
-func (c *Client) checkAlwaysAlone(s *seal.Signed) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	pins, err := readTable[sealPin](c.store, sealsLock)
-	if err != nil || !pins[s.Cluster+"/"+s.Name].Several {
-		return err
-	}
-	return base.Explain(fmt.Errorf("%w: %s had several members and now has one; to trust that member alone, "+
-		"retry with --one-node", ErrRefused, s.Name), ProblemOneNode, "seal", s.Name)
+	return base.Explain(fmt.Errorf("%w: %s %s; to trust that member alone, retry with --one-node",
+		ErrRefused, s.Name, cause), ProblemOneNode, "seal", s.Name)
 }

@@ -26,12 +26,13 @@ func (c *Client) SendSeal(ctx context.Context, req *cerberusv1.PublishSealReques
 }
 
 const (
-	authoredSample = "testdata/formats/v1/seal-terms.json"
-	historySample  = "testdata/formats/v1/seal-history.json"
-	pendingSample  = "testdata/formats/v1/seal-pending.json"
-	ordersSample   = "testdata/formats/v1/seal-orders.json"
-	movesSample    = "testdata/formats/v1/seal-moves.json"
-	sealPinsSample = "testdata/formats/v1/seals.lock"
+	authoredSample    = "testdata/formats/v1/seal-terms.json"
+	historySample     = "testdata/formats/v1/seal-history.json"
+	pendingSample     = "testdata/formats/v1/seal-pending.json"
+	ordersSample      = "testdata/formats/v1/seal-orders.json"
+	movesSample       = "testdata/formats/v1/seal-moves.json"
+	sealPinsSample    = "testdata/formats/v1/seals.lock"
+	sealModulesSample = "testdata/formats/v1/seals-modules.lock"
 )
 
 // The samples were written once, and every later version has to read all their fields.
@@ -66,7 +67,17 @@ func TestStoredSealFormats(t *testing.T) {
 			Granted: map[abi.Address]seal.Quotas{{6}: quotas},
 		}, new(secretHistory)},
 		sealPinsSample: {map[string]sealPin{
-			"cluster/watch": {abi.Address{1}, map[abi.Address]seenSeal{{1}: {7, abi.Digest{4}}}, true},
+			"cluster/watch": {
+				Author: abi.Address{1}, Newest: map[abi.Address]seenSeal{{1}: {7, abi.Digest{4}}},
+				Several: true,
+			},
+		}, new(map[string]sealPin)},
+		sealModulesSample: {map[string]sealPin{
+			"cluster/risk": {
+				Author: abi.Address{1}, Newest: map[abi.Address]seenSeal{{1}: {7, abi.Digest{4}}},
+				Modules:      map[abi.Digest]seenModule{{5}: {[]abi.Address{{6}}, true}},
+				LatestModule: abi.Digest{5},
+			},
 		}, new(map[string]sealPin)},
 	} {
 		want, err := json.MarshalIndent(c.want, "", "  ")

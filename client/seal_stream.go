@@ -24,10 +24,11 @@ func (b *Brain) newSealedStream(
 ) *sealedStream {
 	c := b.client
 	source := c.newSealSource(b.sealed.seal)
+	source.brain = b.sealed
 	cfg := exchange.Config{
 		Config: c.membersConfig(source, b.wallet), Name: b.name, Price: b.price,
-		Renew:      func(ctx context.Context, begun bool) { source.renew(ctx, b.sealed.pinned, begun) },
-		CheckAlone: b.checkAlone, OneNode: b.sealed.oneNode,
+		Renew: source.renew, CheckAlone: b.checkAlone,
+		OneNode: b.sealed.oneNode, Signers: b.sealed.signers,
 		Rows: table.Count, Together: table.Together, Memory: c.freeMemory(),
 		Journal: log, History: history, ProxyWait: &b.sealed.proxyWait, Withdrawn: table.Withdrawn,
 	}
@@ -170,7 +171,9 @@ func (s *sealedStream) result(outcome *exchange.Outcome) Result {
 	return Result{
 		Brain: b.name, Module: b.module, Version: b.manifest.Version, PublicArguments: argsMap(nil),
 		RenewsKeys: new(b.RenewsKeys()), Protocol: protocol,
-		Attestation: Attestation{State: AttestationMembers, Members: outcome.Signers},
+		Attestation: Attestation{
+			State: AttestationMembers, Members: outcome.Signers, Signer: outcome.Required,
+		},
 		Bytes: Bytes{
 			Upload: stats.UploadBytes, Keys: stats.KeyBytes, Download: stats.DownloadBytes,
 		},

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/members"
 )
 
 // CopySeal offers the current model or list of a seal under a second name, with the same members,
@@ -66,8 +68,11 @@ func (c *Client) sealedModule(ctx context.Context, s *Seal) ([]byte, *abi.Manife
 }
 
 // findVersion returns the seal under which the author of s offers a module, or nil. Of several, it
-// returns the one at which this client has the largest quota.
-func (c *Client) findVersion(ctx context.Context, s *Seal, module abi.Digest) *Seal {
+// returns the one at which this client has the largest quota, among those that have a required
+// signer if any does.
+func (c *Client) findVersion(
+	ctx context.Context, s *Seal, module abi.Digest, signers members.Signers,
+) *Seal {
 	seals, _ := c.Seals(ctx) // Without the listing, the module is reported as not offered.
 	var offers []*Seal
 	for _, other := range seals {
@@ -79,6 +84,12 @@ func (c *Client) findVersion(ctx context.Context, s *Seal, module abi.Digest) *S
 			offers = append(offers, found)
 		}
 	}
+
+	lacksSigner := func(offer *Seal) bool { return !signers.Accepts(offer.Members...) }
+	if usable := slices.DeleteFunc(slices.Clone(offers), lacksSigner); len(usable) > 0 {
+		offers = usable
+	}
+
 	var best *Seal
 	var most uint64
 	for _, offer := range offers {
@@ -101,8 +112,9 @@ func (c *Client) adviseOnVersion(ctx context.Context, s *Seal, err error) error 
 		return err
 	}
 	earlier := "The author no longer offers the earlier model"
-	if kept := c.findVersion(ctx, s, old); kept != nil {
-		earlier = fmt.Sprintf("To keep the earlier model, ask %q instead", kept.Name)
+	if c.findVersion(ctx, s, old, nil) != nil {
+		// The other name would not have the history of this one's members.
+		earlier = fmt.Sprintf("To keep the earlier model, ask %q instead", s.Name+"@"+old.String())
 	}
 	return base.Explain(fmt.Errorf("%w: %w: %s has a new model, %s; `cerberus seal show %q` names its "+
 		"version and price. To use it, retry with --accept-new. %s", ErrRefused, ErrChanged, s.Name,

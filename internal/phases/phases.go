@@ -11,10 +11,11 @@ const (
 
 // Warnings, whose Detail has the text.
 const (
-	PayAgain    = "pay again"
-	ShortBlocks = "short blocks"
-	FewControls = "few controls"
-	KeptVersion = "kept version"
+	PayAgain       = "pay again"
+	ShortBlocks    = "short blocks"
+	FewControls    = "few controls"
+	KeptVersion    = "kept version"
+	MembersChanged = "members changed"
 )
 
 // The events of a stream with failover, whose Detail has the cause.

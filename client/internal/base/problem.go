@@ -16,6 +16,7 @@ const (
 	ProblemOneNode     = "one_node"
 	ProblemPrice       = "price"
 	ProblemRefused     = "refused"
+	ProblemSigner      = "signer"
 	ProblemStore       = "store"
 	ProblemUnreachable = "unreachable"
 	ProblemWithheld    = "withheld"

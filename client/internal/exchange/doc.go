@@ -35,7 +35,7 @@
 //
 //   - no row is paid for twice without a warning,
 //   - the reported cost covers the members' counts,
-//   - no answer is opened without its signatures, and
+//   - no answer is opened without its signatures, of which one is a required signer's, and
 //   - different scores cause the same calls, unless a control fails.
 //
 // With failover, it also checks that all vouchers together exceed the answered rows by no more than

@@ -55,8 +55,7 @@ func (f *flight) buyWithFailover(ctx context.Context, demand members.Demand) err
 func (f *flight) signWithFailover(
 	ctx context.Context, d members.Demand,
 ) (*members.Call, *cerberusv1.RunResponse, error) {
-	d.Use = members.Signature
-	d.Cosigned = false
+	d = d.Cosignature(f.Entry.Member)
 	send := func(ctx context.Context, w *watch) (*cerberusv1.RunResponse, error) {
 		return f.ask(ctx, &w.attempt.Call, members.Signature, w)
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/members"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -107,9 +109,11 @@ type Outcome struct {
 	Costs   []members.Cost
 	// Protocol is the name of the block's protocol.
 	Protocol string
-	// Signers is the number of members that have signed.
-	Signers int
-	Stats   Stats
+	// Signers is the number of members that have signed. Required is the first of them that is among
+	// [Config.Signers], or zero.
+	Signers  int
+	Required abi.Address
+	Stats    Stats
 }
 
 // len returns the number of answered rows.
@@ -140,10 +144,19 @@ func (a *Answer) Open(ctx context.Context) (*Outcome, error) {
 	f.Stats.Watch.Lap(&f.Stats.Decrypt)
 	f.Stats.Total = base.Millis(f.stream.cfg.Env.Now().Sub(f.started))
 	a.outcome = &Outcome{
-		Replies: replies, Costs: a.costs(), Protocol: f.protocol.Name, Signers: a.signed.signers,
-		Stats: f.Stats,
+		Replies: replies, Costs: a.costs(), Protocol: f.protocol.Name, Stats: f.Stats,
+		Signers: len(a.signed.signers), Required: a.required(),
 	}
 	return a.outcome, nil
+}
+
+func (a *Answer) required() abi.Address {
+	for _, member := range a.signed.signers {
+		if slices.Contains(a.flight.stream.cfg.Signers, member) {
+			return member
+		}
+	}
+	return abi.Address{}
 }
 
 // costs divides the block's payments among its rows. The first rows take the remainders.

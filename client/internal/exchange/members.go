@@ -66,6 +66,7 @@ func (s *Stream) renew(ctx context.Context, failed *members.Round, cause error) 
 func (s *Stream) demand(r *members.Round, p *protocol, questions int) members.Demand {
 	return members.Demand{
 		Least: s.questionsMin(p), Most: questions, Cosigned: s.needsCosigner(r), Reserve: !p.SingleRow,
+		Signers: s.cfg.Signers,
 		// A member that has refused a call would not be asked to sign it either.
 		Patient: true,
 		Check:   func(m *members.Member) error { return p.Check(m.Address, m.Offer) },
@@ -87,16 +88,18 @@ func (s *Stream) checkAlone(r *members.Round) error {
 // reach connects to as many members as an answer needs, so that no key is made and no quota is
 // spent in vain.
 func (s *Stream) reach(ctx context.Context, r *members.Round) error {
-	first, err := r.Choose(ctx, r.Members, members.Demand{Least: 1})
+	d := members.Demand{Least: 1, Cosigned: s.needsCosigner(r), Signers: s.cfg.Signers}
+	first, err := r.Choose(ctx, r.Members, d)
 	if err != nil {
 		return err
 	}
-	if !s.needsCosigner(r) {
+	if !d.Cosigned {
 		return s.checkAlone(r)
 	}
 
-	_, err = r.Choose(ctx, r.Others(first.Address), members.Demand{Use: members.Signature, Least: 1})
-	if err == nil || ctx.Err() != nil {
+	// --one-node is no remedy for the absence of a required signer.
+	_, err = r.Choose(ctx, r.Others(first.Address), d.Cosignature(first.Address))
+	if err == nil || ctx.Err() != nil || !d.Signers.Accepts(first.Address) {
 		return err
 	}
 

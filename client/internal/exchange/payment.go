@@ -73,7 +73,7 @@ const (
 // construct one with content.
 type SignedAnswer struct {
 	data    []byte
-	signers int
+	signers []abi.Address
 }
 
 // Bytes returns the answer.
@@ -168,8 +168,8 @@ func (p *payment) accept(answer []byte, digest abi.Digest) error {
 	return p.save()
 }
 
-// sign releases the answer, once a number of members have signed it.
-func (p *payment) sign(signers int) SignedAnswer {
+// sign releases the answer, once some members have signed it.
+func (p *payment) sign(signers ...abi.Address) SignedAnswer {
 	answer := SignedAnswer{p.answer, signers}
 	p.state = signed
 	p.answer = nil

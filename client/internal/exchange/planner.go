@@ -286,23 +286,22 @@ func (p *planner) assign(
 	var assigned []*members.Member
 	candidates := p.round.Members
 
-	for use := range members.Uses {
-		d.Use = use
+	for {
 		m, err := p.round.Choose(ctx, candidates, d)
 		if err != nil {
 			return nil, err
 		}
-		if p.busy && m.Left[use] < uint64(wanted) {
+		if p.busy && m.Left[d.Use] < uint64(wanted) {
 			return nil, ErrBusy
 		}
 
 		assigned = append(assigned, m)
 		if !d.Cosigned {
-			break
+			return assigned, nil
 		}
 		candidates = p.round.Others(m.Address)
+		d = d.Cosignature(m.Address)
 	}
-	return assigned, nil
 }
 
 // isSuspended reports whether the next block must not use a protocol.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -177,8 +178,11 @@ func (f *flight) fetchAgain(ctx context.Context) error {
 func (f *flight) abandon(ctx context.Context, cause error) error {
 	cfg, p, e := &f.stream.cfg, f.payment, f.Entry
 
-	others := len(f.round.Members) - 1
-	replaceable := others >= 2 || others == 1 && cfg.OneNode
+	others := f.round.Others(e.Member)
+	hasSigner := slices.ContainsFunc(others, func(m *members.Member) bool {
+		return cfg.Signers.Accepts(m.Address)
+	})
+	replaceable := hasSigner && (len(others) >= 2 || cfg.OneNode)
 
 	// The member may have counted the call, and forgotten it since.
 	age := cfg.Env.Now().Sub(time.Unix(e.Time, 0))
@@ -244,12 +248,15 @@ func (f *flight) accept(call *members.Call, resp *cerberusv1.RunResponse) error 
 // cosign has a second member sign the answer, if one must. It does not look for a third member if
 // the two disagree, because either of them could be the one that lies.
 func (f *flight) cosign(ctx context.Context) (SignedAnswer, error) {
-	s := f.stream
-	if !s.needsCosigner(f.round) {
+	s, first := f.stream, f.Entry.Member
+
+	// An earlier run may have paid a member that is no required signer. A signature is free, so that
+	// answer gets a second one even if the user accepts one node.
+	if !s.needsCosigner(f.round) && s.cfg.Signers.Accepts(first) {
 		if err := s.checkAlone(f.round); err != nil {
 			return SignedAnswer{}, err
 		}
-		return f.payment.sign(1), nil
+		return f.payment.sign(first), nil
 	}
 	s.cfg.Env.Emit(ctx, base.Event{Phase: "verify", Detail: f.Estimate})
 
@@ -259,11 +266,11 @@ func (f *flight) cosign(ctx context.Context) (SignedAnswer, error) {
 	}
 	if !f.signedBy(second, f.Entry.Answer, resp.GetSignature()) {
 		return SignedAnswer{}, fmt.Errorf("%w: members %s and %s did not sign the same answer; tell the "+
-			"author of %s", base.ErrVerification, f.Entry.Member, second.Member, s.cfg.Name)
+			"author of %s", base.ErrVerification, first, second.Member, s.cfg.Name)
 	}
 
 	f.Stats.Watch.Lap(&f.Stats.Attest)
-	return f.payment.sign(2), nil
+	return f.payment.sign(first, second.Member), nil
 }
 
 // askSigner returns the response of a second member, and the call to it.

@@ -14,7 +14,6 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/client/internal/voucher"
-	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
 // finish runs the table until it is complete, as a user would who starts it again after each error.
@@ -171,7 +170,7 @@ func (w *world) config() exchange.Config {
 		Name: "risk", Price: w.terms.Price, OneNode: w.oneNode, Rows: w.rows - w.delivered,
 		Together:   true,
 		Renew:      func(ctx context.Context, _ bool) { w.Refresh(ctx) },
-		CheckAlone: func(*seal.Signed) error { return nil },
+		CheckAlone: w.checkAlone, Signers: w.requiredSigners(),
 	}
 	for _, p := range w.protocols {
 		cfg.Protocols = append(cfg.Protocols, w.watch(p))

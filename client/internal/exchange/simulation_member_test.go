@@ -280,10 +280,10 @@ func sign(number int, digest abi.Digest) []byte {
 }
 
 // newRecord returns a signed record without an envelope.
-func newRecord(serial uint64, list []abi.Address) *seal.Signed {
+func newRecord(name string, serial uint64, list []abi.Address) *seal.Signed {
 	address := keyOf(author).Address()
-	text := fmt.Appendf(nil, "cerberus seal 1\ncluster c\nname risk\nkind brain\nauthor 0x%x\n"+
-		"serial %d\ndate 2000-01-01\nlast-day 2001-01-01\n", address[:], serial)
+	text := fmt.Appendf(nil, "cerberus seal 1\ncluster c\nname %s\nkind brain\nauthor 0x%x\n"+
+		"serial %d\ndate 2000-01-01\nlast-day 2001-01-01\n", name, address[:], serial)
 	for _, m := range slices.SortedFunc(slices.Values(list), seal.CompareAddresses) {
 		text = fmt.Appendf(text, "member 0x%x\n", m[:])
 	}

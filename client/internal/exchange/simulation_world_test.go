@@ -32,6 +32,8 @@ type scenario struct {
 	// session sends the table through a prepared session, without a journal.
 	session           bool
 	oneNode, controls bool
+	// required is the number of members of which the buyer requires one to sign.
+	required int
 	// failover is set for a [service].
 	failover bool
 	// shift changes the values of all rows, and thus their scores.
@@ -106,7 +108,7 @@ func newWorld(t *testing.T, s scenario, faults schedule) *world {
 	for range s.members {
 		list = append(list, w.addNode().address)
 	}
-	w.record = newRecord(1, list)
+	w.record = newRecord("risk", 1, list)
 	return w
 }
 
@@ -121,7 +123,9 @@ func (w *world) addNode() *member {
 	return m
 }
 
-func (w *world) publish(list []abi.Address) { w.record = newRecord(w.record.Serial+1, list) }
+func (w *world) publish(list []abi.Address) {
+	w.record = newRecord(w.record.Name, w.record.Serial+1, list)
+}
 
 // signers returns the number of signatures that an answer needs.
 func (w *world) signers() int {
@@ -185,6 +189,7 @@ func (w *world) do(s step, m *member, detail any, effect func() error) error {
 func (w *world) noteCharge(req *cerberusv1.RunRequest, rows []int, amount typed.Amount) {
 	w.blocks = append(w.blocks, fmt.Sprint(req.GetInputs()[0].GetName(), questionsOf(req)))
 	w.charged += amount
+	w.checkChargeable()
 
 	for _, row := range rows {
 		if w.unwanted[row] {
@@ -297,5 +302,6 @@ func (q *watchedQuery) Open(ctx context.Context, answer exchange.SignedAnswer) (
 	if signers < w.signers() || q.releases != 1 {
 		w.errorf("an answer was opened with %d signatures, after %d releases", signers, q.releases)
 	}
+	w.checkSigners(q.question, answer.Bytes())
 	return q.Query.Open(ctx, answer)
 }

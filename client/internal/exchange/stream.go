@@ -40,6 +40,8 @@ type Config struct {
 	CheckAlone func(*seal.Signed) error
 	// OneNode accepts an answer without a second signature.
 	OneNode bool
+	// Signers, if not empty, must include the member that answers or the one that signs second.
+	Signers members.Signers
 
 	// Rows is the length of the table, or 0 if it is unknown.
 	Rows int

@@ -113,9 +113,7 @@ func (r *Round) Cosign(ctx context.Context, first abi.Address, d Demand, send Se
 	r.active.RLock()
 	defer r.active.RUnlock()
 
-	d.Use = Signature
-	d.Cosigned = false
-	_, err := r.callInTurn(ctx, r.Others(first), d, send)
+	_, err := r.callInTurn(ctx, r.Others(first), d.Cosignature(first), send)
 	return err
 }
 

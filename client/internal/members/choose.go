@@ -51,6 +51,9 @@ type Demand struct {
 	Least, Most int
 	// Cosigned means that a second member will be asked to sign the answer.
 	Cosigned bool
+	// Signers restricts the member that gives the answer's last signature, unless an earlier one is
+	// among them.
+	Signers Signers
 	// Reserve asks the member to reserve credit for all questions.
 	Reserve bool
 	// Patient makes the call wait for credit at any member, and not only at the last candidate.
@@ -68,13 +71,40 @@ func (d Demand) confirm() error {
 	return d.Confirm()
 }
 
+// Cosignature returns the demand for the second signature of an answer from the member first.
+func (d Demand) Cosignature(first abi.Address) Demand {
+	d.Use = Signature
+	d.Cosigned = false
+	if d.Signers.Accepts(first) {
+		d.Signers = nil
+	}
+	return d
+}
+
 // Choose returns the first of some members that is present, and can take a call of the least size.
 // It spends nothing.
 func (r *Round) Choose(ctx context.Context, candidates []*Member, d Demand) (*Member, error) {
 	if err := r.Check(d.Use); err != nil {
 		return nil, err
 	}
+	if d.Cosigned || len(d.Signers) == 0 {
+		return r.chooseAny(ctx, candidates, d)
+	}
 
+	candidates = d.Signers.filter(candidates)
+	if len(candidates) == 0 {
+		return nil, d.Signers.missingError(r.Record)
+	}
+
+	m, err := r.chooseAny(ctx, candidates, d)
+	if err != nil && ctx.Err() == nil {
+		err = fmt.Errorf("no required signer can take the call (retry later, or name a further member "+
+			"that you trust with --signer): %w", err)
+	}
+	return m, err
+}
+
+func (r *Round) chooseAny(ctx context.Context, candidates []*Member, d Demand) (*Member, error) {
 	var failures []error
 	for _, m := range candidates {
 		left, err := r.quota(ctx, m, d)
@@ -236,9 +266,7 @@ func (r *Round) Next(ctx context.Context, candidates []*Member, d Demand) (*Memb
 		return first, d, err
 	}
 
-	signature := d
-	signature.Use = Signature
-	second, err := r.Choose(ctx, r.Others(first.Address), signature)
+	second, err := r.Choose(ctx, r.Others(first.Address), d.Cosignature(first.Address))
 	if err == nil {
 		err = second.mu.LockContext(ctx)
 	}
