@@ -138,6 +138,7 @@ func TestOffer(t *testing.T) {
 		{"the buyer types the limits", m.needsLimits},
 		{"bad offers are refused", m.refusesBadOffers},
 		{"a file shadows no name", m.shadowsNoName},
+		{"the buyer chooses its signer", m.keepsTheSigner},
 		{"a renamed module needs two signers", m.needsTwoSigners},
 		{"a new model needs consent", m.needsConsent},
 	} {

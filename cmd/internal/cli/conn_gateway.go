@@ -33,6 +33,7 @@ type GatewayFlags struct {
 func (f *GatewayFlags) Add(env *Env, c *cobra.Command) {
 	AddGarbled(c, &f.Open.Garbled)
 	AddLimitKeyUse(c, &f.Open.LimitKeyUse)
+	AddSigner(c, &f.Open.Signers)
 	c.Flags().StringVar(&f.Budget, "budget", "", "units that this process may spend (default 0)")
 	f.pay.Add(c)
 	AddOutsource(c, &f.Open.Outsource)

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -56,6 +57,36 @@ func AddNoLongBlocks(c *cobra.Command, off *bool) {
 func AddLimitKeyUse(c *cobra.Command, on *bool) {
 	c.Flags().BoolVar(on, "limit-key-use", false, "decrypt at most 4,096 sealed scores with each key")
 }
+
+// AddSigner adds --signer, for a command that asks sealed Brains.
+func AddSigner(c *cobra.Command, signers *[]abi.Address) {
+	c.Flags().Var(signerFlag{signers}, "signer", "member that must sign every answer; repeat for a choice")
+}
+
+// signerFlag is the value of --signer.
+type signerFlag struct{ signers *[]abi.Address }
+
+// Set implements pflag.Value. It refuses an empty value, so that an unset shell variable cannot
+// drop the requirement.
+func (f signerFlag) Set(text string) error {
+	for part := range strings.SplitSeq(text, ",") {
+		signer, err := abi.ParseAddress(part)
+		if err == nil && signer.IsZero() {
+			err = errors.New("the zero address signs nothing")
+		}
+		if err != nil {
+			return fmt.Errorf("%w; `cerberus seal show NAME` lists the members", err)
+		}
+		*f.signers = append(*f.signers, signer)
+	}
+	return nil
+}
+
+// String implements pflag.Value.
+func (signerFlag) String() string { return "" }
+
+// Type implements pflag.Value.
+func (signerFlag) Type() string { return "ADDRESS" }
 
 // AttestFlag is the flag --attest.
 type AttestFlag struct {

@@ -46,9 +46,8 @@ func (g *Gateway) CachedRows(ctx context.Context, t Table, cache Cache) (*Cached
 	t.Module = b.Module().String()
 	t.Language = cmp.Or(t.Language, g.options.Language)
 
-	keys := job.KeysOf(g.client)
 	spec := job.NewSpec(b, g.options.Open, abi.SumDigest(t.Data), t.cacheOptions()...)
-	entry, err := keys.Open(ctx, cache.Dir, keys.Name(spec), cache.OnWait)
+	entry, warning, err := job.KeysOf(g.client).OpenJob(ctx, cache.Dir, spec, cache.OnWait)
 	if damaged, ok := errors.AsType[*job.DamagedError](err); ok {
 		return nil, &Error{
 			Kind: KindFailure, Code: CodeCacheDamaged, Text: damaged.Error(), causes: []error{err},
@@ -69,6 +68,9 @@ func (g *Gateway) CachedRows(ctx context.Context, t Table, cache Cache) (*Cached
 			return nil, err
 		}
 		result.Sheet = &Sheet{NotFor: NotFor(b, t.Language)}
+	}
+	if warning != "" {
+		result.Warnings = append(result.Warnings, warning)
 	}
 	result.Rows = append([]json.RawMessage{}, entry.Rows...)
 	result.Refused = entry.Refused

@@ -64,6 +64,9 @@ func (g *Gateway) OpenList(ctx context.Context, b Batch) (*client.List, error) {
 		return nil, fmt.Errorf("%w: regions apply only to Brains; ask list %.80q with a client that "+
 			"has none (--region)", client.ErrUsage, b.Name)
 	}
+	if err := g.refuseSigners(KindList, b.Name); err != nil {
+		return nil, err
+	}
 	pins := client.SealOptions{Author: o.Author, AcceptNew: o.AcceptNew}
 	seal, err := g.client.Seal(ctx, b.Name, pins)
 	if errors.Is(err, client.ErrNoSeal) || err == nil && seal.Kind != client.SealList {

@@ -52,7 +52,12 @@ func ProofOf(a client.Attestation) Proof {
 	case a.Kind == "operator":
 		state = "operator"
 	}
-	return proofIn(state)
+
+	proof := proofIn(state)
+	if !a.Signer.IsZero() {
+		proof.Text += " The signer " + a.Signer.String() + " is one that you have required."
+	}
+	return proof
 }
 
 func proofIn(state string) Proof {

@@ -118,6 +118,9 @@ func (g *Gateway) OpenLibrary(ctx context.Context, q Query) (*client.Library, er
 	if g.OnlyGarbles() {
 		return nil, notGarbledError(KindLibrary, q.Library)
 	}
+	if err := g.refuseSigners(KindLibrary, q.Library); err != nil {
+		return nil, err
+	}
 
 	name, options := q.Library, q.Options
 	if q.AfterLastCall != nil { // no query follows, so there is nothing to cache

@@ -55,6 +55,8 @@ const (
 	WarningFewControls = "few_controls"
 	// WarningKeptVersion is the code of the notice that another version is active than the pinned one.
 	WarningKeptVersion = "kept_version"
+	// WarningMembersChanged is the code of the warning that a seal has other members than before.
+	WarningMembersChanged = "members_changed"
 )
 
 // WarningOf returns the warning that an event of the client carries, if any.
@@ -68,6 +70,8 @@ func WarningOf(e client.Event) (Warning, bool) {
 		return Warning{Code: WarningFewControls, Text: e.Detail}, true
 	case phases.KeptVersion:
 		return Warning{Code: WarningKeptVersion, Text: e.Detail}, true
+	case phases.MembersChanged:
+		return Warning{Code: WarningMembersChanged, Text: e.Detail}, true
 	}
 	return Warning{}, false
 }

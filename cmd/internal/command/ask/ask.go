@@ -91,8 +91,8 @@ func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error)
 			return err
 		}
 
-		err := refuseFlags(c, []string{"why", "out", "out-dir", "keep", "controls", "garbled"},
-			args[0], "a file", "registered Brains")
+		unusable := []string{"why", "out", "out-dir", "keep", "controls", "garbled", "signer"}
+		err := refuseFlags(c, unusable, args[0], "a file", "registered Brains")
 		if err == nil {
 			request, err = request.Load()
 		}

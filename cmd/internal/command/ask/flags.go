@@ -74,6 +74,7 @@ func (f *askFlags) add(env *cli.Env, c *cobra.Command) {
 		"address that must have signed the seal")
 	c.Flags().StringSliceVar(&f.controls, "controls", nil,
 		"hide known rows in a table and check them: `ROWS,SCORES`")
+	cli.AddSigner(c, &f.Signers)
 	cli.AddNoLongBlocks(c, &f.NoLongBlocks)
 	cli.AddLimitKeyUse(c, &f.LimitKeyUse)
 	cli.AddGarbled(c, &f.Garbled)
@@ -90,7 +91,7 @@ func (f *askFlags) add(env *cli.Env, c *cobra.Command) {
 		cli.FlagGroup{
 			Title: "Seal Flags (experimental)",
 			Names: append([]string{
-				"author", "one-node", "controls", "no-long-blocks", "limit-key-use", "garbled",
+				"author", "signer", "one-node", "controls", "no-long-blocks", "limit-key-use", "garbled",
 			}, listOnly()...),
 		},
 	)
@@ -168,7 +169,7 @@ func libraryOnly() []string {
 func brainOnly() []string {
 	return []string{
 		"key", "region", "guest-time", "attest", "ignore", "decimal", "detach", "csv", "row",
-		"allow-development-setup", "local", "column", "sheet", "strict",
+		"allow-development-setup", "local", "column", "sheet", "strict", "signer",
 	}
 }
 

@@ -29,6 +29,13 @@ func modelName(b *client.Brain) string {
 // printSealedResult prints a sealed Brain's result with its formatted answer.
 func printSealedResult(env *cli.Env, r *client.Result, text string) error {
 	text += "\n" + resultNotices(r) + "  attestation: " + r.Attestation.String() + "\n"
+	switch a := r.Attestation; {
+	case !a.Signer.IsZero():
+		text += "  signed by " + a.Signer.String() + ", as you required\n"
+	case a.Members > 1:
+		text += "  " + gateway.SignerAdvice + "\n"
+	}
+
 	switch p := r.Precision; {
 	case p.Formula != "" && !p.Overflows:
 		text += "  the stated error covers the difference from the exact formula\n"

@@ -164,8 +164,14 @@ func (t *tableRun) openSink(ctx context.Context) (scoring.Sink, error) {
 	}
 
 	sink, err := t.OpenOutput(ctx, t.conn.Client)
-	if err != nil || !t.Continues() {
-		return sink, err
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range t.File.Warnings() {
+		fmt.Fprintln(t.env.Err, "warning:", display.Plain(warning))
+	}
+	if !t.Continues() {
+		return sink, nil
 	}
 
 	text := fmt.Sprintf("%s has %d of %d rows; continuing", t.Path, t.Earlier.Rows, t.Selection.Count)

@@ -46,6 +46,10 @@ func (t *tableRun) finish(sink scoring.Sink, sheet *gateway.Sheet, err error) er
 		if t.flags.LimitKeyUse && !t.WasFinished() {
 			notice("no key has decrypted more than 4,096 scores in this run")
 		}
+		if len(t.flags.Signers) == 0 && !t.flags.OneNode && len(t.Brain.Seal().Members) > 1 &&
+			!t.WasFinished() {
+			notice(gateway.SignerAdvice)
+		}
 		notice("answered by " + modelName(t.Brain))
 	}
 

@@ -52,6 +52,7 @@ func (f *grader) add(c *cobra.Command) {
 	f.pay.Add(c)
 	cli.AddNoLongBlocks(c, &f.open.NoLongBlocks)
 	cli.AddLimitKeyUse(c, &f.open.LimitKeyUse)
+	cli.AddSigner(c, &f.open.Signers)
 	cli.AddGarbled(c, &f.open.Garbled)
 }
 

@@ -68,6 +68,9 @@ func serveMCP(
 	if len(o.Libraries) > 0 && len(flags.Open.Regions) > 0 {
 		return usage.Errorf("--region does not limit where a library is searched; omit it or --library")
 	}
+	if len(o.Libraries) > 0 && len(flags.Open.Signers) > 0 {
+		return usage.Errorf("--signer applies only to sealed Brains; omit it or --library")
+	}
 
 	if userfile.Same(env.Home, cli.DefaultHome()) {
 		return usage.Errorf("%s holds your own key, and an agent needs a separate one; name another "+

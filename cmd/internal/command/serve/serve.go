@@ -214,6 +214,7 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 func (f *scoreFlags) gatewayOptions(env *cli.Env) (gateway.Options, error) {
 	shared := f.GatewayFlags
 	shared.Open.NoLongBlocks = true
+	shared.Open.AllowDevelopmentSetup = env.AllowDevelopment
 	shared.Confirm = score.KeepPrice(f.config.Log)
 	if f.Budget == gateway.Unlimited {
 		shared.Budget = ""

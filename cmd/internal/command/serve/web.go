@@ -75,6 +75,7 @@ func NewWeb(env *cli.Env) *cobra.Command {
 	cli.AddOutsource(c, &o.Outsource)
 	cli.AddNoLongBlocks(c, &o.NoLongBlocks)
 	cli.AddLimitKeyUse(c, &o.LimitKeyUse)
+	cli.AddSigner(c, &o.Signers)
 	cli.AddGarbled(c, &o.Garbled)
 	env.AddAccept(c)
 	env.AddDevelopment(c)

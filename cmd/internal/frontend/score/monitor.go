@@ -240,6 +240,8 @@ func (s *Server) logEvents(m *model) func(client.Event) {
 			if s.logDue(e.Phase, m.Name) {
 				s.config.Log.Warn("a member is overdue", "model", m.Name, "cause", e.Detail)
 			}
+		case phases.MembersChanged:
+			s.config.Log.Warn("the members have changed", "model", m.Name, "text", e.Detail)
 		case phases.KeptVersion:
 			s.config.Log.Warn("another version is active", "model", m.Name, "text", e.Detail)
 		default:

@@ -104,11 +104,13 @@ func (s *Server) answerOnce(
 ) (_ []*scorev1.Result, replayed bool, _ error) {
 	m := c.model
 	codec := resultCodec{m, m.resultBytes(c.why), s.config.Replies.Shared != nil}
+	required := s.config.Gateway.Safeguards(m.brain)
+	record := encodeSafeguards(required)
 	terms, _ := m.terms()
 	price, _ := typed.ParseAmount(terms) // The client has checked it.
 	request := replies.Request{
 		Cluster: m.brain.Cluster(), Model: s.repliesName(m), Key: c.key, Digest: digest,
-		Rows: len(rows), RowBytes: codec.limit, Price: uint64(price), Pin: m.pin(),
+		Rows: len(rows), RowBytes: codec.limit + len(record), Price: uint64(price), Pin: m.pin(),
 		OnLoss: func(rows int, price uint64, cause string) {
 			s.reportLoss(m, int64(rows), typed.Amount(price)*typed.Amount(rows), cause)
 		},
@@ -126,7 +128,7 @@ func (s *Server) answerOnce(
 			if isRetryable(fresh[k]) {
 				results[i] = fresh[k]
 			} else {
-				encoded[k] = codec.encode(fresh[k], rows[i].Request)
+				encoded[k] = append(codec.encode(fresh[k], rows[i].Request), record...)
 				own[i] = encoded[k]
 			}
 		}
@@ -137,17 +139,13 @@ func (s *Server) answerOnce(
 		if stored[i] != nil {
 			results[i], err = codec.decode(stored[i], rows[i].Request)
 			replayed = replayed || !bytes.Equal(stored[i], own[i])
+			if err == nil {
+				err = m.checkStored(results[i], required)
+			}
 		}
 	}
 	if err != nil {
 		return nil, false, s.repliesError(m, err)
-	}
-
-	// The callers of such a server show its results, which can expose a CKKS key.
-	isCKKS := func(r *scorev1.Result) bool { return r.GetProtocol() == client.ProtocolCKKS }
-	if s.config.Gateway.OnlyGarbles() && slices.ContainsFunc(results, isCKKS) {
-		return nil, false, withCode(keyReused, errorf(connect.CodeInvalidArgument, "a replica without "+
-			"--garbled=always has answered this %s with CKKS; use a new one", keyHeader))
 	}
 
 	if !slices.ContainsFunc(results, isRetryable) { // Another replica may have supplied the rest.

@@ -30,11 +30,15 @@ import (
 func (r *rig) replica(redis *redistest.Server) *rig { return r.replicaFor(redis, "") }
 
 func (r *rig) replicaFor(redis *redistest.Server, mode client.GarbledMode) *rig {
+	return r.replicaWith(redis, client.OpenOptions{Garbled: mode})
+}
+
+func (r *rig) replicaWith(redis *redistest.Server, open client.OpenOptions) *rig {
 	store := must(replies.NewRedis(redis.URL, ""))
 	r.t.Cleanup(func() { store.Close() })
 
 	other := &rig{t: r.t, buyer: r.buyer}
-	options := gateway.Options{Budget: "30", Open: client.OpenOptions{Garbled: mode}}
+	options := gateway.Options{Budget: "30", Open: open}
 	other.serve(options, func(c *Config) { c.Replies.Shared = store })
 	r.t.Cleanup(other.transport.CloseIdleConnections)
 	<-other.started

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
@@ -39,6 +40,7 @@ type Options struct {
 	// These are the fields of [client.OpenOptions], for all questions.
 	Outsource, NoLongBlocks, LimitKeyUse bool
 	Garbled                              client.GarbledMode
+	Signers                              []abi.Address
 	// Invite is given links that let one browser in, once, whenever the ones before were used or ran
 	// out. The first of them is the better one; not every browser knows it.
 	Invite func(links []string) error
@@ -58,6 +60,7 @@ func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 	defer func() { err = errors.Join(err, s.Close()) }()
 	s.outsource, s.noLongBlocks = o.Outsource, o.NoLongBlocks
 	s.limitKeyUse, s.garbled = o.LimitKeyUse, o.Garbled
+	s.signers = o.Signers
 	s.AnswerWith(o.Write)
 	s.drafts.build = o.Build
 	s.openStudies(o.Build.Home)

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
@@ -51,6 +52,7 @@ type Server struct {
 	studies studiesPage
 	// These fields of [Options] must be set before the first call of gateway.
 	outsource, noLongBlocks, limitKeyUse bool
+	signers                              []abi.Address
 	garbled                              client.GarbledMode
 }
 
@@ -122,7 +124,7 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 			Budget: gateway.Unlimited,
 			Open: client.OpenOptions{
 				Outsource: s.outsource, NoLongBlocks: s.noLongBlocks, LimitKeyUse: s.limitKeyUse,
-				Garbled: s.garbled,
+				Garbled: s.garbled, Signers: s.signers,
 			},
 		})
 		return g

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/filelock"
+	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/clock"
 )
@@ -52,6 +53,8 @@ type Entry struct {
 	keys Keys
 	dir  string
 	name Name
+	// required are the safeguards under which new rows are accepted.
+	required safeguard.Set
 	// lock is nil if the entry is finished.
 	lock *os.File
 }
@@ -187,6 +190,7 @@ func (e *Entry) Journal() (name, dir string) {
 
 // Append adds the next rows to an unfinished entry. They are on disk when it returns.
 func (e *Entry) Append(group Result) error {
+	group.Safeguards = &e.required
 	if err := e.write(strconv.Itoa(len(e.Rows)), group); err != nil {
 		return err
 	}

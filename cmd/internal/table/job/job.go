@@ -13,12 +13,12 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 
 	"golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
 )
 
 // A Name identifies a job.
@@ -35,9 +35,8 @@ type Spec struct {
 	// Module identifies the model. Author is the signer of its seal, or zero for a public Brain.
 	Module abi.Digest
 	Author abi.Address
-	// Open contributes the options that weaken the check of an answer, and whether CKKS is forbidden.
-	// A result that was accepted under weaker options is not returned to a stricter client, which may
-	// reveal it.
+	// Open contributes its [Spec.Safeguards], so that a result that was accepted under weaker options
+	// is not returned to a stricter client.
 	Open client.OpenOptions
 	// Options describe how the table is read and how its result is written.
 	Options []string
@@ -51,6 +50,9 @@ func NewSpec(b *client.Brain, open client.OpenOptions, input abi.Digest, options
 	}
 	return s
 }
+
+// Safeguards returns the options that make the job's result safe.
+func (s Spec) Safeguards() safeguard.Set { return safeguard.Of(s.Open, !s.Author.IsZero()) }
 
 // Keys name the jobs of one identity, and encrypt their results.
 type Keys struct {
@@ -74,13 +76,7 @@ func deriveKeys(secret []byte) Keys {
 
 // Name returns the name of a job.
 func (k Keys) Name(s Spec) Name {
-	checks := fmt.Sprintf("attest=%s one-node=%t development=%t", s.Open.Attest, s.Open.OneNode,
-		s.Open.AllowDevelopmentSetup)
-	if s.Open.Garbled == client.GarbledAlways {
-		checks += " garbled=always"
-	}
-
-	parts := [][]byte{s.Input[:], s.Module[:], s.Author[:], []byte(checks)}
+	parts := [][]byte{s.Input[:], s.Module[:], s.Author[:], []byte(s.Safeguards().String())}
 	for _, option := range s.Options {
 		parts = append(parts, []byte(option))
 	}

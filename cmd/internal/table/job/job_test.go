@@ -34,6 +34,8 @@ func TestNameDependsOnEveryPart(t *testing.T) {
 		"one node":    func(s *Spec) { s.Open.OneNode = true },
 		"development": func(s *Spec) { s.Open.AllowDevelopmentSetup = true },
 		"garbling":    func(s *Spec) { s.Open.Garbled = client.GarbledAlways },
+		"key use":     func(s *Spec) { s.Open.LimitKeyUse = true },
+		"signers":     func(s *Spec) { s.Open.Signers = []abi.Address{{2}} },
 		"options":     func(s *Spec) { s.Options = []string{"a", "bc"} },
 	} {
 		spec := testSpec()

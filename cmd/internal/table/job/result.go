@@ -8,6 +8,8 @@ import (
 	"errors"
 
 	"golang.org/x/crypto/chacha20poly1305"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
 )
 
 const (
@@ -24,9 +26,12 @@ type Result struct {
 	// Rows has an object of JSON for each row, and Refused counts those without an answer.
 	Rows    []json.RawMessage `json:"rows"`
 	Refused int               `json:"refused"`
+	// Safeguards hold for all rows. They are nil in the files of earlier releases.
+	Safeguards *safeguard.Set `json:"safeguards,omitempty"`
 }
 
 func (r *Result) add(next Result) {
+	r.Safeguards = r.safeguardsWith(next)
 	r.Rows = append(r.Rows, next.Rows...)
 	r.Refused += next.Refused
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/filelock"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -59,6 +60,8 @@ type Run struct {
 	Copied []parquet.Column `json:"-"`
 	// Separator is that of CSV, or 0 for the default.
 	Separator rune `json:"-"`
+	// Required are the safeguards under which the run accepts answers.
+	Required safeguard.Set `json:"-"`
 }
 
 // Progress counts the rows of an output.
@@ -110,6 +113,8 @@ type checkpoint struct {
 	ID string `json:"id"`
 	Run
 	Progress
+	// Safeguards hold for all rows. They are nil in the checkpoints of earlier releases.
+	Safeguards *safeguard.Set `json:"safeguards,omitempty"`
 	// Inputs is the SHA-256 of the cells of the rows that are not in the log, and Data that of the
 	// first Bytes of the data file.
 	Inputs string   `json:"inputs"`
@@ -139,6 +144,9 @@ type File struct {
 	// corrected has the refused rows whose input has changed. Those before nextRow were asked again.
 	corrected rowSet
 	nextRow   int
+	// safeguards are those of the output once this run has added a row.
+	safeguards safeguard.Set
+	warnings   []string
 }
 
 // CheckName returns an error unless a path has the extension of a format that [Open] writes.
@@ -273,6 +281,8 @@ func (f *File) begin(run Run, id string) error {
 	f.written.Reset()
 	f.state = checkpoint{Format: checkpointFormat, ID: strings.ToLower(id), Run: f.sortColumns(run)}
 	f.state.Inputs, f.state.Data = sum(f.inputs), sum(f.written)
+	f.safeguards = run.Required
+	f.state.Safeguards = &f.safeguards
 	if err := cmp.Or(f.save(), f.data.Truncate(0)); err != nil {
 		return err
 	}
@@ -321,6 +331,7 @@ func (f *File) Extensible() error {
 // write appends to the data file and the log, and then saves next as their checkpoint.
 func (f *File) write(next checkpoint, data, records []byte) error {
 	before := f.state
+	next.Safeguards = &f.safeguards
 	_, err := f.data.WriteAt(data, next.Bytes)
 	if err = cmp.Or(err, f.data.Sync(), f.appendLog(&next.Log, records)); err == nil {
 		f.written.Write(data)

@@ -46,7 +46,8 @@ func (f *File) resume(run Run, rows func(n int) iter.Seq2[client.Row, error]) er
 	}
 	run.Version = f.state.Version // The output keeps the columns with which it was begun.
 	f.encoder = newEncoder(f.path, run, f.state.Format)
-	if err := cmp.Or(f.checkRun(run), f.checkData(), f.checkLog()); err != nil {
+	err := cmp.Or(f.checkRun(run), f.checkSafeguards(run.Required), f.checkData(), f.checkLog())
+	if err != nil {
 		return err
 	}
 	if err := f.merge(); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
@@ -101,6 +102,8 @@ func (r *Run) describe(ctx context.Context) (output.Run, error) {
 		Columns: abi.SumDigest(fmt.Appendf(nil, "%q", r.Table.Columns)).String(),
 		Layout:  layout,
 		Copied:  r.typesOf(copied),
+
+		Required: safeguard.Of(r.options.Checks, r.Brain.Sealed()),
 	}
 	if r.Brain.Sealed() {
 		description.Version = r.Brain.Manifest().Version
@@ -196,9 +199,25 @@ func (r *Run) pathInDir(c *client.Client, description output.Run) (string, error
 	options = append(options, string(types))
 
 	spec := job.NewSpec(r.Brain, r.options.Checks, r.Table.Content.Digest(), options...)
-	name := job.KeysOf(c).Name(spec)
-	stem := strings.TrimSuffix(r.options.Out, extension)
-	return filepath.Join(r.options.OutDir, stem+"-"+name.String()+extension), nil
+	return r.options.findJob(job.KeysOf(c), spec), nil
+}
+
+// findJob returns the path of a job's file. An earlier release may have begun it under another name.
+func (o Options) findJob(keys job.Keys, spec job.Spec) string {
+	pathOf := func(name job.Name) string {
+		extension := filepath.Ext(o.Out)
+		return filepath.Join(o.OutDir, strings.TrimSuffix(o.Out, extension)+"-"+name.String()+extension)
+	}
+
+	path := pathOf(keys.Name(spec))
+	earlier, differs := keys.EarlierName(spec)
+	if begun, _ := output.Begun(path, spec.Safeguards()); begun || !differs {
+		return path
+	}
+	if _, suitable := output.Begun(pathOf(earlier), spec.Safeguards()); suitable {
+		return pathOf(earlier)
+	}
+	return path
 }
 
 // rowsToCompare yields the table from the first selected row on, for [output.Open]. The first

@@ -22,7 +22,7 @@ type Options struct {
 	// Ref is the Brain's name as the user wrote it.
 	Ref string
 	// Checks are the options with which the Brain was opened, and whether development setups are
-	// allowed. The name of a file in --out-dir depends on them.
+	// allowed. A file records them, and its name in --out-dir depends on them.
 	Checks client.OpenOptions
 	// Rows are the options with which the table was read.
 	Rows client.RowOptions

@@ -1,0 +1,87 @@
+package score
+
+import (
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
+	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
+)
+
+func TestStricterReplicaWithholdsStoredReplies(t *testing.T) {
+	t.Parallel()
+	r, redis := newVendor(t), redistest.Start(t)
+	member := must(r.buyer.Seal(t.Context(), "risk", client.SealOptions{})).Members[0]
+
+	plain := r.replicaWith(redis, client.OpenOptions{})
+	oneNode := r.replicaWith(redis, client.OpenOptions{OneNode: true})
+	signed := r.replicaWith(redis, client.OpenOptions{Signers: []abi.Address{member}})
+
+	oneNode.want(200, "yes", scorePath, oneRow, keyHeader, "a")
+	plain.want(400, "a replica with --one-node", scorePath, oneRow, keyHeader, "a")
+	plain.want(422, "with --one-node", "/invocations", `{"inputs":{"x":0.5}}`, keyHeader, "a")
+
+	plain.want(200, "yes", scorePath, oneRow, keyHeader, "b")
+	signed.want(400, "a replica without --signer", scorePath, oneRow, keyHeader, "b")
+
+	first := signed.call(t.Context(), oneRow, "c")[0]
+	for _, replica := range []*rig{plain, oneNode, signed} {
+		got := replica.call(t.Context(), oneRow, "c")[0]
+		if !proto.Equal(got, first) || len(got.ProtoReflect().GetUnknown()) > 0 {
+			t.Errorf("one key got %v and %v", first, got)
+		}
+	}
+	plain.wantPaid(3)
+
+	m := plain.models[0]
+	t.Run("released", func(t *testing.T) { testReleasedResults(t, m) })
+}
+
+// testReleasedResults has results without a record, of a seal with one member.
+func testReleasedResults(t *testing.T, m *model) {
+	answer := &scorev1.Result{Check: "member", Protocol: client.ProtocolCKKS, RenewsKeys: new(true)}
+	lasting := &scorev1.Result{Check: "member", Protocol: client.ProtocolCKKS}
+	withheld := &scorev1.Result{Error: &scorev1.RowError{Code: client.ProblemWithheld}}
+	invalid := &scorev1.Result{Error: &scorev1.RowError{Code: client.ProblemInput}}
+	limited, signed := safeguard.Set{LimitKeyUse: true}, safeguard.Set{Signers: []abi.Address{{1}}}
+
+	for i, c := range []struct {
+		result   *scorev1.Result
+		required safeguard.Set
+		opens    bool
+	}{
+		{answer, safeguard.Set{}, true},
+		{answer, limited, true},
+		{lasting, limited, false},
+		{answer, signed, false},
+		{withheld, safeguard.Set{}, true},
+		{withheld, signed, false},
+		{invalid, signed, true},
+	} {
+		if err := m.checkStored(c.result, c.required); c.opens != (err == nil) {
+			t.Errorf("case %d: got %v", i, err)
+		}
+	}
+}
+
+func FuzzTakeSafeguards(f *testing.F) {
+	f.Add(encodeSafeguards(safeguard.Set{OneNode: true, Signers: []abi.Address{{1}}}))
+	f.Add([]byte("\xc2\x3e\x02{}\xc8\x3e\x01"))
+	f.Add([]byte("\xc0\x3e\x05"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		r := new(scorev1.Result)
+		if proto.Unmarshal(data, r) != nil {
+			return
+		}
+		if _, err := takeSafeguards(r); err != nil {
+			return
+		}
+		if record, err := takeSafeguards(r); record != nil || err != nil {
+			t.Errorf("the field was not removed: %v, %v", record, err)
+		}
+	})
+}
