@@ -46,6 +46,9 @@ export class Client implements AsyncDisposable {
     if (typeof longBlocks !== 'boolean') {
       throw usageError('options', 'longBlocks must be true or false')
     }
+    if (flags.signer !== undefined && !flags.signer?.length) {
+      throw usageError('options', 'signer must be an address or a list of addresses')
+    }
     // A restarted child gets the same settings, even if the directory or environment changed.
     const settings = {
       node: node && [node].flat().join(','),

@@ -40,6 +40,11 @@ export interface ClientOptions {
   garbled?: 'auto' | 'always' | 'never' | undefined
   /** Ask only Brains and lists that this address has sealed, instead of pinning their authors. */
   author?: string | undefined
+  /**
+   * The address of a seal's member that must sign every answer, or several of which one must.
+   * Without it, the author chooses both signers. Public Brains, lists and libraries are then refused.
+   */
+  signer?: string | readonly string[] | undefined
   /** How long a call waits for a node that is starting or has no leader, such as `10s`. */
   wait?: string | undefined
   /** The path of the cerberus program. The default is `programPath()`. */

@@ -135,6 +135,8 @@ export interface Result {
     state: Open<'verified' | 'rerun' | 'unverified' | 'members' | 'none'>
     /** How many nodes signed the answer of a sealed Brain. */
     members?: number
+    /** The one among them that the option `signer` has required. */
+    signer?: string
     setup: string
     kind: string
     prove_ms: number

@@ -127,6 +127,13 @@ test('the option limitKeyUse reaches the program', async () => {
   assert.deepEqual(sheet.ignored, ['--limit-key-use=true'])
 })
 
+test('the option signer reaches the program, and cannot be empty', async () => {
+  await using client = await Client.open({ program, signer: ['0xa', '0xb'] })
+  const sheet = await client.rows('blocks', [{}])
+  assert.deepEqual(sheet.ignored, ['--signer=0xa', '--signer=0xb'])
+  await assert.rejects(Client.open({ program, signer: [] }), /signer must be an address/)
+})
+
 test('long blocks report their status, and can be turned off', async () => {
   await using client = await Client.open({ program, longBlocks: false })
   const calls: string[] = []

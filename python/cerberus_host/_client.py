@@ -23,7 +23,7 @@ from cerberus_host._errors import (
 )
 from cerberus_host._lists import frame_of_screening, has_time, read_key, read_keys
 from cerberus_host._model import Errors, Model, checked_errors
-from cerberus_host._options import amount, garbled_mode, path, seconds, switch
+from cerberus_host._options import addresses, amount, garbled_mode, path, seconds, switch
 from cerberus_host._pipe import Message, Session
 from cerberus_host._process import StrPath, find_program, run_command
 from cerberus_host._progress import Bar, is_watched
@@ -120,6 +120,7 @@ class Client(CertificateCalls):
         limit_key_use: bool = False,
         garbled: Literal["auto", "always", "never"] = "auto",
         author: str | None = None,
+        signer: str | Sequence[str] | None = None,
         wait: float | None = None,
         timeout: float | None = None,
         program: StrPath | None = None,
@@ -151,6 +152,9 @@ class Client(CertificateCalls):
                 "always" generates no CKKS key, and refuses Brains without garbled rows.
             author: Ask only Brains and lists that this address has sealed. By default the author
                 of each seal is pinned at first use.
+            signer: The address of a seal's member that must sign every answer, or several of which
+                one must. Without it, the author chooses both signers. Public Brains, lists and
+                libraries are then refused.
             wait: The seconds that a call waits for a node that is starting or has no leader.
             timeout: The seconds after which a call is canceled; by default there is no limit.
             program: The path of the program cerberus; by default the one of this package.
@@ -172,6 +176,7 @@ class Client(CertificateCalls):
             "limit-key-use": "true" if switch("limit_key_use", limit_key_use) else None,
             "garbled": None if garbled == "auto" else garbled_mode(garbled),
             "author": author,
+            "signer": None if signer is None else addresses("signer", signer),
             "wait": None if wait is None else f"{seconds('wait', wait):f}s",
         }
         self._flags = [f"--{name}={value}" for name, value in flags.items() if value is not None]

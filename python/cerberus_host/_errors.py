@@ -116,7 +116,7 @@ def row_error(cause: CerberusError, position: int, index: Sequence[Hashable]) ->
 def with_options(text: str) -> str:
     """Replace the program's flags with the options of Client, except in quoted commands."""
     flags = "budget|max-price|payer|attest|accept-new|allow-development-setup|node|home|key|wait"
-    flags += "|one-node|outsource|author|identity"
+    flags += "|one-node|outsource|author|signer|identity"
     text = re.sub(r"--garbled=(always|never)", r'garbled="\1"', text)
     return re.sub(
         rf"`[^`]*`|--({flags})(?![\w-])=?",

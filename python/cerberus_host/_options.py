@@ -3,6 +3,7 @@
 import logging
 import os
 import re
+from collections.abc import Sequence
 from contextlib import suppress
 from decimal import ROUND_DOWN, Decimal, InvalidOperation
 from numbers import Real
@@ -51,6 +52,14 @@ def garbled_mode(value: object) -> str:
     if value not in ("auto", "always", "never"):
         raise UsageError(f'garbled must be "auto", "always" or "never", not {value!r}')
     return str(value)
+
+
+def addresses(name: str, value: object) -> str:
+    """Join one or more addresses. An empty list must not drop a requirement."""
+    items = [value] if isinstance(value, str) else value
+    if not isinstance(items, Sequence) or not items or not all(isinstance(a, str) for a in items):
+        raise UsageError(f"{name} must be an address or a list of addresses, not {value!r}")
+    return ",".join(items)
 
 
 def path(name: str, value: object, advice: str = "") -> Path:

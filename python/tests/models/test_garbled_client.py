@@ -1,5 +1,6 @@
 """The option garbled chooses the protocol of a client or a scorer, and results name it."""
 
+import json
 import pickle
 
 import lightgbm
@@ -40,3 +41,21 @@ class GarbledClientTest(Case):
 
         with self.assertRaisesRegex(cerberus.UsageError, "garbled must be"):
             cerberus.Client(garbled=True)
+
+        self.check_signer("keyless", rows)
+
+    def check_signer(self, name, rows):
+        """A required signer signs the answers, also for a worker's copy of the client."""
+        (member,) = json.loads(shared_node().run("seal", "show", name, "--json"))["members"]
+        stranger = "0x" + "1" * 40
+
+        with shared_node().client(signer=[stranger, member]) as client:
+            self.assertIn(member, client.ask(name, rows.iloc[0].to_dict()).proof.text)
+
+        with shared_node().client(signer=stranger) as client:
+            copy = pickle.loads(pickle.dumps(client))
+            with copy, self.assertRaisesRegex(cerberus.CerberusError, "no required signer"):
+                copy.ask(name, rows)
+
+        with self.assertRaisesRegex(cerberus.UsageError, "signer must be"):
+            cerberus.Client(signer=[])
