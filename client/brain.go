@@ -66,8 +66,8 @@ type OpenOptions struct {
 	TwoSigners bool
 	// Signers, if not empty, are members of which one must sign every answer. The author chooses a
 	// seal's members ([Seal.Members]), so only this protects against the author. With OneNode, one of
-	// them must give the answer. While none is a member and present, questions fail before any payment.
-	// A public Brain is refused with [ErrUsage].
+	// them must give the answer. While none is a member and present, questions fail before any
+	// payment. A public Brain is refused with [ErrUsage].
 	Signers []abi.Address
 	// NoLongBlocks keeps the tables of sealed trees in blocks of at most 4,096 rows. They are then
 	// several times slower, but the safety of a key does not rest on the secret order of its rows.

@@ -21,7 +21,7 @@ type seenModule struct {
 	Several bool `json:"several_members,omitempty"`
 }
 
-// A memberHistory keeps the [seenModule] of an open Brain up to date. It is safe for concurrent use.
+// A memberHistory updates the [seenModule] of an open Brain. It is safe for concurrent use.
 //
 // The author can move a module to any name, so the history belongs to the name that the user gave.
 // It is not shared with other names or modules: an old version or a trial may always have had one

@@ -15,7 +15,8 @@ func (m *market) keepsTheSigner(t *testing.T, _ string) {
 	m.run(t, exitOK, "member   "+member, "seal show risk --node "+m.nodes())
 
 	m.run(t, exitOK, gateway.SignerAdvice, offerAsk)
-	m.run(t, exitOK, "signed by "+member, offerAsk+" --one-node --signer "+member+" --signer "+stranger)
+	m.run(t, exitOK, "signed by "+member,
+		offerAsk+" --one-node --signer "+member+" --signer "+stranger)
 	m.run(t, exitRefused, "no required signer", offerAsk+" --signer "+stranger)
 	m.run(t, exitRefused, "no required signer",
 		offerServe+"./risk.offer --max-price 0.01 --budget 1 --signer "+stranger)

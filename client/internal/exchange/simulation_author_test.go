@@ -106,8 +106,9 @@ func (w *world) checkAlone(*seal.Signed) error {
 func (w *world) checkSigners(question abi.Digest, answer []byte) {
 	signed := w.signatures[[2]abi.Digest{question, abi.SumDigest(answer)}]
 	hasSigned := func(m *member) bool { return signed[m.number] }
+	trusted := w.required == 0 || slices.ContainsFunc(w.nodes[:w.required], hasSigned)
 
-	if len(signed) < w.signers() || w.required > 0 && !slices.ContainsFunc(w.nodes[:w.required], hasSigned) {
+	if len(signed) < w.signers() || !trusted {
 		w.errorf("an answer was opened with the signatures of the members %v", signed)
 	}
 }
@@ -305,8 +306,8 @@ func TestRequiredSignerLeavesAllSharesUsable(t *testing.T) {
 	}
 }
 
-// TestResumedAnswerGetsTheRequiredSigner adds the requirement after the author's nodes have answered
-// and signed.
+// TestResumedAnswerGetsTheRequiredSigner adds the requirement after the author's nodes have
+// answered and signed.
 func TestResumedAnswerGetsTheRequiredSigner(t *testing.T) {
 	for _, oneNode := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

@@ -1,9 +1,9 @@
 // Package safeguard lists the options that make a result safe to trust or to show.
 //
 // A result that was accepted under weaker options must not reach a stricter client. Every store of
-// results therefore keeps a [Set] with them, and compares it with that of its reader: the outputs of
-// tables, the caches of scorers, and the replies of a server. A new option of this kind belongs in
-// [Of]. docs/FORMATS.md specifies the stored forms.
+// results therefore keeps a [Set] with them, and compares it with that of its reader: the outputs
+// of tables, the caches of scorers, and the replies of a server. A new option of this kind belongs
+// in [Of]. docs/FORMATS.md specifies the stored forms.
 package safeguard
 
 import (
@@ -103,8 +103,8 @@ func checksFirst(mode client.AttestMode) bool {
 	return mode != client.AttestNone && mode != client.AttestLater
 }
 
-// Lacks returns a phrase such as "without --limit-key-use" if results with the safeguards s must not
-// reach a client that requires others, and otherwise "".
+// Lacks returns a phrase such as "without --limit-key-use" if results with the safeguards s must
+// not reach a client that requires others, and otherwise "".
 func (s Set) Lacks(required Set) string {
 	return cmp.Or(s.LacksProtection(required), s.LacksCheck(required))
 }

@@ -17,8 +17,8 @@ func (k Keys) EarlierName(s Spec) (name Name, differs bool) {
 }
 
 // OpenJob is [Keys.Open] for the job with a Spec. It also finds the job under its
-// [Keys.EarlierName], unless those rows are known to lack a safeguard. The warning is "" unless they
-// may lack one.
+// [Keys.EarlierName], unless those rows are known to lack a safeguard. The warning is "" unless
+// they may lack one.
 func (k Keys) OpenJob(
 	ctx context.Context, dir string, s Spec, onWait func(),
 ) (_ *Entry, warning string, _ error) {

@@ -202,7 +202,7 @@ func (r *Run) pathInDir(c *client.Client, description output.Run) (string, error
 	return r.options.findJob(job.KeysOf(c), spec), nil
 }
 
-// findJob returns the path of a job's file. An earlier release may have begun it under another name.
+// findJob returns the path of a job's file, which an earlier release may have named otherwise.
 func (o Options) findJob(keys job.Keys, spec job.Spec) string {
 	pathOf := func(name job.Name) string {
 		extension := filepath.Ext(o.Out)
