@@ -18,8 +18,10 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/members"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -66,6 +68,11 @@ func troubles(t *testing.T) map[string]trouble {
 			l.nodes = l.nodes[:1]
 			return again(err, l.pin(false))
 		}, ErrRefused, map[string]string{"library": "law", "node": "http://n"}},
+		ProblemSigner: {func(*testing.T, *Client) error {
+			record := new(seal.Signed)
+			record.Name = "risk"
+			return members.Signers{node}.Check(record)
+		}, ErrRefused, map[string]string{"seal": "risk"}},
 		ProblemSetupUntrusted: {func(_ *testing.T, c *Client) error {
 			_, err := c.trustedSetup(one, nil, true)
 			return err

@@ -234,7 +234,9 @@ func runCheckedService(t *testing.T, sc scenario, faults schedule, use func(*ser
 func TestHostileAuthorOfAService(t *testing.T) {
 	answered := 0
 	for _, sc := range []scenario{
-		{members: 2}, {members: 3, required: 1}, {members: 4, required: 2},
+		{members: 2},
+		{members: 3, required: 1},
+		{members: 4, required: 2},
 		{members: 3, required: 1, oneNode: true},
 	} {
 		for seed := range uint64(slowtest.Or(10, 500)) {

@@ -37,12 +37,12 @@ func TestStricterReplicaWithholdsStoredReplies(t *testing.T) {
 	}
 	plain.wantPaid(3)
 
-	m := plain.models[0]
-	t.Run("released", func(t *testing.T) { testReleasedResults(t, m) })
+	checkReleasedResults(t, plain.models[0])
 }
 
-// testReleasedResults has results without a record, of a seal with one member.
-func testReleasedResults(t *testing.T, m *model) {
+// checkReleasedResults checks results without a record, of a seal with one member.
+func checkReleasedResults(t *testing.T, m *model) {
+	t.Helper()
 	answer := &scorev1.Result{Check: "member", Protocol: client.ProtocolCKKS, RenewsKeys: new(true)}
 	lasting := &scorev1.Result{Check: "member", Protocol: client.ProtocolCKKS}
 	withheld := &scorev1.Result{Error: &scorev1.RowError{Code: client.ProblemWithheld}}
