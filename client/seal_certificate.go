@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -65,6 +64,9 @@ func (c *Client) VerifyCertificate(
 	if last, err := c.store.Read(cert.Model.lastSample()); err == nil && own && r.Sampled {
 		cert.Outdated = !bytes.Equal(last, cert.Request[:])
 	}
+	if own {
+		_ = c.store.Remove(cert.Model.unansweredFile(cert.Request)) // A failure only keeps a warning.
+	}
 	return cert, nil
 }
 
@@ -72,13 +74,12 @@ func (c *Client) VerifyCertificate(
 // bounds the difference from an honest member's answer under any Plan. Answers returns
 // [ErrVerification] if a request is not the certified one.
 func (c *Certificate) Answers(ctx context.Context, requests [][]byte) ([]Reply, error) {
-	b, rows := c.Model.brain, c.proven.Request.Rows
+	rows := c.proven.Request.Rows
 	if len(requests) != len(rows) {
 		return nil, fmt.Errorf("%w: the certificate has %d rows, not %d", ErrUsage, len(rows),
 			len(requests))
 	}
-	e := evidence{rounding: c.tolerances(), recipe: b.recipe()}
-	s := &share{brain: b, module: c.Model.guest(), each: math.MaxInt64, left: math.MaxInt64}
+	bounds, s := c.tolerances(), c.Model.newShare()
 	defer s.module.EndSeries(ctx)
 	replies := make([]Reply, len(rows))
 	for i, row := range rows {
@@ -90,18 +91,31 @@ func (c *Certificate) Answers(ctx context.Context, requests [][]byte) ([]Reply, 
 		if err != nil {
 			return nil, fmt.Errorf("row %d: %w", row.Number, err)
 		}
-		values := c.scores(i)
-		r := &replies[i]
-		enc := new(encoded)
-		enc.parsed, _, _ = b.parse(requests[i]) // It has been parsed for its keys.
-		if r.Answer, r.Err = s.decode(ctx, enc, values, nil); r.Err == nil {
-			r.Precision = s.precision(ctx, enc, e, values, r.Answer)
-		}
-		if r.Err == nil && b.ReasonGroups() != nil {
-			r.Reasons = reasonsOf(b.texts.Reasons, values, e.rounding)
-		}
+		replies[i] = c.reply(ctx, s, i, requests[i], bounds)
 	}
 	return replies, ctx.Err()
+}
+
+// reply decodes the i-th selected row for a request with its keys. Its precision follows from a
+// bound for each output.
+func (c *Certificate) reply(
+	ctx context.Context, s *share, i int, request []byte, bounds map[string]float64,
+) (r Reply) {
+	b, values := c.Model.brain, c.scores(i)
+	enc := new(encoded)
+	enc.parsed, _, _ = b.parse(request) // It has been parsed for its keys.
+
+	r.Answer, r.Err = s.decode(ctx, enc, values, nil)
+	if r.Err != nil {
+		return r
+	}
+
+	e := evidence{rounding: bounds, recipe: b.recipe()}
+	r.Precision = s.precision(ctx, enc, e, values, r.Answer)
+	if b.ReasonGroups() != nil {
+		r.Reasons = reasonsOf(b.texts.Reasons, values, bounds)
+	}
+	return r
 }
 
 // scores returns the certified outputs of the i-th selected row.

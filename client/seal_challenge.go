@@ -187,7 +187,8 @@ func (m *CommittedModel) Challenge(
 	if id = r.ID(); s.Sampled {
 		err = c.store.Write(m.lastSample(), id[:])
 	}
-	if err = errors.Join(err, c.Disclose(requests)); err != nil {
+	err = errors.Join(err, c.store.Write(m.unansweredFile(id), nil), c.Disclose(requests))
+	if err != nil {
 		return nil, id, err
 	}
 	return r.Encode(), id, nil

@@ -76,12 +76,12 @@ func (s *sealedBrain) garbles() bool { return s.garbled != nil && s.mode != Garb
 func (s *sealedBrain) onlyGarbles() bool { return s.mode == GarbledAlways }
 
 // protocols returns the protocols of a stream, beginning with its fallback.
-func (b *Brain) protocols(keys *ckks.Table, controls []control) []exchange.Protocol {
+func (b *Brain) protocols(keys *ckks.Table, controls []control, quotes bool) []exchange.Protocol {
 	s := b.sealed
 	p := &garbled.Protocol{
 		Env: &b.client.env, Encoder: sealedGuest{brain: b}, Face: s.garbled,
 		Shape: s.plans.Face().Forest, Manifest: b.manifest, Analysis: b.analysis(),
-		ResumeOnly: !s.garbles(),
+		ResumeOnly: !s.garbles(), Quotes: quotes,
 	}
 
 	switch {

@@ -76,6 +76,8 @@ type sealedReply struct {
 
 	// controls are those that the block has passed.
 	controls []control
+	// quote is nil unless the stream has [Stream.OnQuote].
+	quote *Quote
 }
 
 func (s *sealedBatch) Plaintexts() []codec.Plaintext { return plaintexts(s.rows) }
@@ -110,7 +112,7 @@ func (s *sealedBatch) Decode(ctx context.Context, result codec.Scores) ([]any, e
 
 	replies := make([]any, n)
 	for i, reply := range decoded {
-		replies[i] = sealedReply{reply, s.controls}
+		replies[i] = sealedReply{reply, s.controls, result.Quote}
 	}
 	return replies, nil
 }

@@ -31,6 +31,9 @@ func (b *Brain) newSealedStream(
 		Rows: table.Count, Together: table.Together, Memory: c.freeMemory(),
 		Journal: log, History: history, ProxyWait: &b.sealed.proxyWait, Withdrawn: table.Withdrawn,
 	}
+	if table.OnQuote != nil {
+		cfg.Together = false // A signature covers a whole call, so a quote would need its other rows.
+	}
 	if controls != nil {
 		_, size := b.sealed.plans.BlockSize()
 		cfg.Controls = exchange.NewControls(len(controls), size, table.Count)
@@ -55,7 +58,7 @@ func (b *Brain) newSealedStream(
 	}
 
 	keys := ckks.NewTable(encryption)
-	cfg.Protocols = b.protocols(keys, controls)
+	cfg.Protocols = b.protocols(keys, controls, table.OnQuote != nil)
 	return &sealedStream{brain: b, exchange: exchange.NewStream(cfg), keys: keys}
 }
 
@@ -149,6 +152,10 @@ func (s *sealedStream) open(ctx context.Context, answer *exchange.Answer) ([]Row
 
 		row := replies.of(i)
 		answers[i] = RowAnswer{Result: row.result, Err: row.err, Cost: replies.Cost}
+		if reply.quote != nil {
+			s.brain.completeQuote(reply.quote, reply.Reply)
+			answers[i].quote = reply.quote
+		}
 	}
 
 	first, _ := outcome.Replies[0].(sealedReply)

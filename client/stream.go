@@ -93,6 +93,13 @@ type Stream struct {
 	// Nodes notice a withdrawal, so it must not depend on an answer. It excludes a Journal, Controls
 	// and language Brains.
 	Withdrawn func(index int) bool
+	// OnQuote, if not nil, receives the evidence of each answered row before OnAnswers receives that
+	// row, also if the row is refused or damaged. It is called concurrently. An error ends the stream,
+	// and the row gets no answer although it was paid for.
+	//
+	// It needs [GarbledAlways] and requests in JSON, and excludes a Journal. Each row then has a call
+	// of its own. Nodes notice the time that it takes, so that must not depend on a quote's result.
+	OnQuote func(index int, q *Quote) error
 }
 
 // FailoverRowsMax is the most rows of a [Stream] with failover.
@@ -117,6 +124,9 @@ type RowAnswer struct {
 	// ControlIndices has their positions in [Stream.Controls]. Other blocks may repeat them, and only
 	// distinct controls count as evidence against a changed model.
 	ControlIndices []int
+
+	// quote is set until it has been passed to [Stream.OnQuote].
+	quote *Quote
 }
 
 // AskStream asks about the rows of a table, with several tasks or blocks under way at once, and in
@@ -137,6 +147,9 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	}
 	if table.Withdrawn != nil && (table.Journal != "" || table.Controls != nil || b.language != nil) {
 		return fmt.Errorf("%w: Withdrawn excludes a Journal, Controls and language Brains", ErrUsage)
+	}
+	if err := b.checkQuoting(table); err != nil {
+		return err
 	}
 	table.Session.noteStream(table.Count)
 
@@ -340,6 +353,9 @@ func (s *stream) run(ctx context.Context, rows []*streamRow, send job) {
 	var answers []RowAnswer
 	for _, open := range parts {
 		opened, err := open(ctx)
+		if err == nil {
+			opened, err = s.passQuotes(rows[len(answers):], opened)
+		}
 		if answers = append(answers, opened...); err != nil {
 			failure = err
 			break

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
+	"github.com/cerberus-host/cerberus/internal/seal/quote"
 )
 
 // Vectors has the numbers of a request or of its answer, by the names of the inputs or outputs.
@@ -46,4 +47,6 @@ type Scores struct {
 	RowTime time.Duration
 	// Errors has the largest error of each output.
 	Errors map[string]float64
+	// Quote, if not nil, has the evidence of the only row. Row marks it if the answer is damaged.
+	Quote *quote.Quote
 }

@@ -45,6 +45,8 @@ type flight struct {
 	served  [members.Uses]*members.Attempt
 	hurried [members.Uses]bool
 
+	// signature is that of the member that has answered.
+	signature Signature
 	// nonce is that of the answer, if its protocol has one.
 	nonce   []byte
 	receipt *uint64

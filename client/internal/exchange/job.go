@@ -140,8 +140,8 @@ func (a *Answer) Open(ctx context.Context) (*Outcome, error) {
 	f.Stats.Watch.Lap(&f.Stats.Decrypt)
 	f.Stats.Total = base.Millis(f.stream.cfg.Env.Now().Sub(f.started))
 	a.outcome = &Outcome{
-		Replies: replies, Costs: a.costs(), Protocol: f.protocol.Name, Signers: a.signed.signers,
-		Stats: f.Stats,
+		Replies: replies, Costs: a.costs(), Protocol: f.protocol.Name,
+		Signers: len(a.signed.signatures), Stats: f.Stats,
 	}
 	return a.outcome, nil
 }

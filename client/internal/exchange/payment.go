@@ -7,6 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
+	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
 // A payment is the state of the money for one block.
@@ -72,12 +73,21 @@ const (
 // A SignedAnswer is an answer that all required members have signed. Only this package can
 // construct one with content.
 type SignedAnswer struct {
-	data    []byte
-	signers int
+	data       []byte
+	signatures []Signature
+}
+
+// A Signature is a member's signature of [Query.Statement] for a record.
+type Signature struct {
+	Record *seal.Signed
+	Value  []byte
 }
 
 // Bytes returns the answer.
 func (a SignedAnswer) Bytes() []byte { return a.data }
+
+// Signatures returns the signatures, beginning with that of the member that has answered.
+func (a SignedAnswer) Signatures() []Signature { return a.signatures }
 
 // resumePayment returns the payment of an entry, which is unpaid unless that names a member.
 func resumePayment(env *base.Env, j *journal.Journal, first int, e journal.Entry) *payment {
@@ -168,9 +178,9 @@ func (p *payment) accept(answer []byte, digest abi.Digest) error {
 	return p.save()
 }
 
-// sign releases the answer, once a number of members have signed it.
-func (p *payment) sign(signers int) SignedAnswer {
-	answer := SignedAnswer{p.answer, signers}
+// sign releases the answer, once it has all required signatures.
+func (p *payment) sign(signatures ...Signature) SignedAnswer {
+	answer := SignedAnswer{p.answer, signatures}
 	p.state = signed
 	p.answer = nil
 	return answer

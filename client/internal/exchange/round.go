@@ -238,6 +238,7 @@ func (f *flight) accept(call *members.Call, resp *cerberusv1.RunResponse) error 
 		f.receipt = new(resp.GetBooking().GetReceipt())
 	}
 	f.nonce = resp.GetNonce()
+	f.signature = f.signatureOf(call, resp)
 	return f.payment.accept(answer, digest)
 }
 
@@ -249,7 +250,7 @@ func (f *flight) cosign(ctx context.Context) (SignedAnswer, error) {
 		if err := s.checkAlone(f.round); err != nil {
 			return SignedAnswer{}, err
 		}
-		return f.payment.sign(1), nil
+		return f.payment.sign(f.signature), nil
 	}
 	s.cfg.Env.Emit(ctx, base.Event{Phase: "verify", Detail: f.Estimate})
 
@@ -263,7 +264,12 @@ func (f *flight) cosign(ctx context.Context) (SignedAnswer, error) {
 	}
 
 	f.Stats.Watch.Lap(&f.Stats.Attest)
-	return f.payment.sign(2), nil
+	return f.payment.sign(f.signature, f.signatureOf(second, resp)), nil
+}
+
+// signatureOf returns the signature in the response to a call of the current round.
+func (f *flight) signatureOf(call *members.Call, resp *cerberusv1.RunResponse) Signature {
+	return Signature{Record: f.round.RecordOf(call.Header), Value: resp.GetSignature()}
 }
 
 // askSigner returns the response of a second member, and the call to it.

@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
+	"github.com/cerberus-host/cerberus/internal/seal/quote"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -43,6 +44,8 @@ type Protocol struct {
 	// ResumeOnly and Hint are those of [exchange.Limits].
 	ResumeOnly bool
 	Hint       string
+	// Quotes keeps the evidence of each call, which must have one row: see [codec.Scores.Quote].
+	Quotes bool
 }
 
 // Limits implements [exchange.Protocol].
@@ -95,7 +98,11 @@ func (p *Protocol) Prepare(ctx context.Context, b *exchange.Block) (exchange.Que
 	q := &query{protocol: p, batch: batch}
 	for i, plain := range batch.Plaintexts() {
 		keys := p.Shape.Keys(plain.Inputs[p.Manifest.Inputs[0].Name])
-		q.rows = append(q.rows, p.Face.Hide(keys, p.seed(nonce, b.Rows[i].Index)))
+		seed := p.seed(nonce, b.Rows[i].Index)
+		q.rows = append(q.rows, p.Face.Hide(keys, seed))
+		if p.Quotes {
+			q.quote = &quote.Quote{Keys: keys, Seed: seed}
+		}
 	}
 
 	q.Resize(b.Questions)

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/codec"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
+	"github.com/cerberus-host/cerberus/internal/seal/quote"
 	"github.com/cerberus-host/cerberus/internal/stated"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -23,6 +24,8 @@ type query struct {
 	count int
 	// question has their bytes.
 	question []byte
+	// quote is nil without [Protocol.Quotes].
+	quote *quote.Quote
 }
 
 func (q *query) Digest() abi.Digest { return garble.QuestionDigest(q.question) }
@@ -81,11 +84,32 @@ func (q *query) Open(ctx context.Context, answer exchange.SignedAnswer) ([]any, 
 		walks = append(walks, walk)
 	}
 
+	q.addToQuote(answer)
 	return q.batch.Decode(ctx, codec.Scores{
 		Count: len(walks), RowTime: p.Face.WalkTime(),
 		Errors: stated.Garbled(p.Manifest, p.Analysis, p.Face, p.Shape),
-		Row:    func(i int) (codec.Vectors, error) { return p.finish(walks[i]) },
+		Quote:  q.quote,
+		Row: func(i int) (codec.Vectors, error) {
+			vectors, damage := p.finish(walks[i])
+			if damage != nil && q.quote != nil {
+				q.quote.Result.Status = quote.Damaged
+			}
+			return vectors, damage
+		},
 	})
+}
+
+// addToQuote adds the answer and its signatures to the quote, if there is one.
+func (q *query) addToQuote(answer exchange.SignedAnswer) {
+	if q.quote == nil {
+		return
+	}
+
+	q.quote.Answer = answer.Bytes()
+	for _, s := range answer.Signatures() {
+		signature := quote.Signature{Seal: string(s.Record.Text()), Value: s.Value}
+		q.quote.Signatures = append(q.quote.Signatures, signature)
+	}
 }
 
 func (q *query) wipe() {

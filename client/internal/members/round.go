@@ -70,6 +70,8 @@ type Round struct {
 	ownPool bool
 	// newest is the record that calls name: see [Round.Follow].
 	newest atomic.Pointer[seal.Signed]
+	// followed has each record that has been the newest since the first, by its digest.
+	followed sync.Map
 	// offerAge, if not 0, replaces offerLifetime.
 	offerAge time.Duration
 

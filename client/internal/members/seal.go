@@ -58,9 +58,19 @@ func (r *Round) Follow(ctx context.Context, call *cerberusv1.SealCall) bool {
 		return false
 	}
 
+	r.followed.Store(digest, next.Record)
 	r.newest.Store(next.Record)
 	call.SealDigest = digest[:]
 	return true
+}
+
+// RecordOf returns the record that a call of the round names.
+func (r *Round) RecordOf(call *cerberusv1.SealCall) *seal.Signed {
+	stored, _ := r.followed.Load(abi.Digest(call.GetSealDigest()))
+	if record, ok := stored.(*seal.Signed); ok {
+		return record
+	}
+	return r.Record
 }
 
 // suitsMembers reports whether the round's members can answer under a record. A lone member cannot
