@@ -37,6 +37,11 @@ func (f *RowFlags) AddReading(c *cobra.Command) {
 	AddFileFlags(c, &f.Encoding, &f.Sheet)
 }
 
+// Given reports whether any flag of [RowFlags.AddReading] is set.
+func (f *RowFlags) Given() bool {
+	return len(f.Columns)+len(f.Ignore) > 0 || f.Decimal+f.Encoding+f.Sheet != ""
+}
+
 // Unanswered returns the error of --strict if rows have no answer.
 func (f *RowFlags) Unanswered(refused, rows int) error {
 	if !f.Strict || refused == 0 {

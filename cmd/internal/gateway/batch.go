@@ -128,6 +128,7 @@ func (s *queues) send(ctx context.Context, q *queue, sent *batch) (answered int,
 	stream.Session = q.session
 	stream.Failover = calls[0].failover
 	stream.Withdrawn = withdrawals(calls)
+	stream.OnQuote = quoting(calls)
 	stream.OnAnswers = func(next []client.RowAnswer) error {
 		rest = rest[copy(rest, next):]
 		if q.garbledRows > 0 {
@@ -188,6 +189,26 @@ func withdrawals(calls []*waiter) func(int) bool {
 		}
 	}
 	return func(index int) bool { return callers[index].hasWithdrawn() }
+}
+
+// quoting returns [client.Stream.OnQuote] for the rows of some calls, or nil if none needs it.
+func quoting(calls []*waiter) func(int, *client.Quote) error {
+	if !slices.ContainsFunc(calls, func(w *waiter) bool { return w.caller.OnQuote != nil }) {
+		return nil
+	}
+
+	return func(index int, q *client.Quote) error {
+		rest := calls
+		for index >= len(rest[0].rows) {
+			index -= len(rest[0].rows)
+			rest = rest[1:]
+		}
+
+		if onQuote := rest[0].caller.OnQuote; onQuote != nil {
+			return onQuote(index, q)
+		}
+		return nil
+	}
 }
 
 // streamOf returns the rows of some calls as a stream without callbacks.

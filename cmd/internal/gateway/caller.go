@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/cerberus-host/cerberus/client"
 )
 
 var (
@@ -30,6 +32,9 @@ type Caller struct {
 	// QueueTimeout, if positive, limits the wait behind other calls. A call that is expected to wait
 	// longer is refused at once.
 	QueueTimeout time.Duration
+	// OnQuote is [client.Stream.OnQuote] for the indices of the call's rows. It can be called after
+	// the call has been canceled.
+	OnQuote func(index int, q *client.Quote) error
 }
 
 // canWithdraw reports whether a call that has started can become worthless.

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
+	"github.com/cerberus-host/cerberus/internal/seal/quote"
 )
 
 const verifyLong = `Verify checks a file offline. It contacts no node and decrypts nothing.
@@ -32,6 +33,9 @@ are named by a hex digest or end in .wasm, .model or .vk are read.
 
 For a certificate from "cerberus seal prove" (experimental), it verifies the
 proofs, and exits with 4 if a recorded score differs from the certified one.
+
+For a quote from "cerberus serve --record" (experimental), it verifies that the
+members of a seal signed an answer with that result for that row.
 
 For a report from "cerberus tasks placement", it verifies each node's signature.
 
@@ -60,8 +64,8 @@ type verifyFlags struct {
 	verifiers           []cli.Verifier
 }
 
-// NewVerify returns "cerberus verify". It checks certificates and directories of screenings itself.
-// Another file goes to the first verifier that accepts it, or else must be a chat or an
+// NewVerify returns "cerberus verify". It checks certificates, quotes and directories of screenings
+// itself. Another file goes to the first verifier that accepts it, or else must be a chat or an
 // attestation.
 func NewVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 	f := &verifyFlags{Env: env, certificate: certificateFlags{Env: env}, verifiers: verifiers}
@@ -72,6 +76,7 @@ func NewVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 		Example: "  cerberus verify answer.bundle --explain\n" +
 			"  cerberus verify answer.bundle --with brains\n" +
 			"  cerberus verify risk.certificate --rows today.csv --scores scores.csv\n" +
+			"  cerberus verify risk.certificate --rows quotes\n" +
 			"  cerberus verify screened/",
 		Args: cobra.ExactArgs(1),
 		RunE: f.run,
@@ -84,7 +89,8 @@ func NewVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 		"for a receipt, the addresses of the cluster's voters (default: those in the file)")
 	c.Flags().StringArrayVar(&f.checkpoints, "checkpoint", nil,
 		"for a receipt, a file from \"cerberus network checkpoint\"; can be repeated")
-	c.Flags().StringVar(&f.author, "author", "", "for a certificate or directory, the required author")
+	c.Flags().StringVar(&f.author, "author", "",
+		"for a certificate, quote or directory, the required author")
 	f.certificate.add(c)
 	env.AddDevelopment(c)
 	return c
@@ -105,9 +111,12 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	if certificate.Is(data) || certificate.IsRequest(data) {
 		return f.certificate.run(c, args, f.author)
 	}
+	if quote.Is(data) {
+		return f.runQuote(c, args, data)
+	}
 	if f.author != "" {
-		return usage.Errorf(
-			"--author applies only to a certificate, or to a directory from `cerberus ask LIST --record`")
+		return usage.Errorf("--author applies only to a certificate, a quote, or a directory from " +
+			"`cerberus ask LIST --record`")
 	}
 
 	evidence := cli.Evidence{Name: args[0], Data: data, Voters: f.voters, Checkpoints: f.checkpoints}

@@ -10,7 +10,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
@@ -26,7 +28,8 @@ type certificateFlags struct {
 }
 
 func (f *certificateFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.rows, "rows", "", "for a certificate, the challenged table or its excerpt")
+	c.Flags().StringVar(&f.rows, "rows", "",
+		"for a certificate, the challenged table, quotes or excerpt")
 	c.Flags().StringVar(&f.scores, "scores", "",
 		"for a certificate, the recorded scores of those rows")
 	c.Flags().Var(cli.AuthorFlag{Address: &f.requester}, "requester",
@@ -49,9 +52,12 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 	case certificate.IsRequest(data):
 		return usage.Errorf("%s is a request; the vendor answers it with `cerberus seal prove`",
 			display.Plain(args[0]))
-	case f.rows == "" || f.scores == "":
-		return usage.Errorf(
-			"a certificate is compared with your records: name them with --rows and --scores")
+	case quotes.Is(f.rows) && (f.scores != "" || f.reading.Given()):
+		return usage.Errorf("%s is a directory or a quote, so --scores and the flags for reading tables "+
+			"do not apply", display.Plain(f.rows))
+	case !quotes.Is(f.rows) && (f.rows == "" || f.scores == ""):
+		return usage.Errorf("a certificate is compared with your records: name them with --rows and " +
+			"--scores, or name existing quotes of `cerberus serve --record` with --rows alone")
 	case author != "" && (cli.AuthorFlag{Address: &want}).Set(author) != nil:
 		return usage.Errorf("--author %.80q is not an address", author)
 	}
@@ -73,6 +79,9 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 		}
 		if v.Outdated {
 			fmt.Fprintln(f.Err, "warning: this certificate is not for your last sample of this model")
+		}
+		for _, request := range v.Unanswered {
+			fmt.Fprintln(f.Err, "warning:", audit.UnansweredWarning(request))
 		}
 
 		if f.JSON {

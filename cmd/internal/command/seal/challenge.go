@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -24,7 +25,8 @@ import (
 const challengeLong = `Challenge writes a request that the author of sealed trees answers with
 "cerberus seal prove". ROWS is a table, and SCORES its result from "cerberus ask
 --out". They can also be the JSON bodies of one call to "cerberus serve" and of
-its reply. An exam needs --all and no SCORES.
+its reply. An exam needs --all and no SCORES. ROWS alone can be a directory of
+"cerberus serve --record", or one quote in it.
 
 The request DISCLOSES the selected rows to the author, but not their scores. They
 never serve as controls again. Nothing is sent: pass the file on yourself.
@@ -49,7 +51,8 @@ func newChallenge(env *cli.Env) *cobra.Command {
 		Short: "Ask a vendor to prove the scores of some rows (clients)",
 		Long:  challengeLong, Args: cobra.RangeArgs(2, 3),
 		Example: "  cerberus seal challenge risk known.csv known-scores.csv\n" +
-			"  cerberus seal challenge risk today.csv scores.csv --row 17 --excerpt dispute",
+			"  cerberus seal challenge risk today.csv scores.csv --row 17 --excerpt dispute\n" +
+			"  cerberus seal challenge risk quotes",
 	}
 
 	c.RunE = env.WithStore(func(ctx context.Context, conn *cli.Conn, args []string) error {
@@ -58,8 +61,14 @@ func newChallenge(env *cli.Env) *cobra.Command {
 			return usage.Errorf("use only one of --sample, --row and --all")
 		case f.sample < 1 || f.sample > certificate.RowsMax:
 			return usage.Errorf("--sample must be from 1 to %d", certificate.RowsMax)
+		case quotes.Is(args[1]) && len(args) == 3:
+			return usage.Errorf("%s is a directory or a quote, and quotes need no SCORES",
+				display.Plain(args[1]))
+		case quotes.Is(args[1]):
+			return f.runQuotes(ctx, conn, args[0], args[1])
 		case len(args) < 3 && (!f.all || f.excerpt != ""):
-			return usage.Errorf("name the scores after the rows: score them before the vendor sees any")
+			return usage.Errorf("name the scores after the rows: score them before the vendor sees any. " +
+				"Only an existing directory or quote of `cerberus serve --record` needs none")
 		}
 		return f.run(ctx, conn, args[0], args[1], append(args, "")[2])
 	})
@@ -88,14 +97,22 @@ type challenged struct {
 	Module    abi.Digest  `json:"module"`
 	Columns   []string    `json:"columns"`
 	client.Selection
+	// Quotes is nil for a table.
+	Quotes *challengedQuotes `json:"quotes,omitempty"`
+	// Unanswered has the earlier requests to the author that have no certificate.
+	Unanswered []client.UnansweredRequest `json:"unanswered,omitempty"`
 }
 
 // disclosureText says what the author of a Brain learns from the request.
 func (r *challenged) disclosureText(brain string) string {
+	rows := "rows     " + audit.Ranges(r.Rows)
+	if r.Quotes != nil { // Their numbers are random.
+		rows = "quotes   " + r.Quotes.String()
+	}
+
 	return fmt.Sprintf("the request discloses %d of %d rows to %s, the author of %s, who may be able "+
-		"to identify them\n  rows     %s\n  columns  %s",
-		len(r.Rows), r.TableRows, r.Author, brain,
-		audit.Ranges(r.Rows), display.Plain(strings.Join(r.Columns, ", ")))
+		"to identify them\n  %s\n  columns  %s",
+		len(r.Rows), r.TableRows, r.Author, brain, rows, display.Plain(strings.Join(r.Columns, ", ")))
 }
 
 func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores string) error {
@@ -112,12 +129,8 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 		return err
 	}
 
-	r := challenged{
-		File: cmp.Or(f.out, m.Name()+".request"), Requester: conn.Address(), Author: m.Author,
-		Module: m.Module(),
-	}
-
-	if err := cmp.Or(checkNew(r.File), checkNew(f.excerpt)); err != nil {
+	r, err := f.newResult(conn, m)
+	if err != nil {
 		return err
 	}
 
@@ -143,12 +156,39 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 	}
 
 	r.Columns = m.Columns(table.Rows)
+	return f.write(ctx, conn, m, r, excerpt.Requests, func() error {
+		return auditfiles.WriteExcerpt(f.excerpt, excerpt)
+	})
+}
+
+// newResult returns a result without rows, if its files can be created.
+func (f *challenger) newResult(conn *cli.Conn, m *client.CommittedModel) (*challenged, error) {
+	unanswered, err := m.Unanswered()
+	if err != nil {
+		return nil, err
+	}
+	for _, request := range unanswered {
+		fmt.Fprintln(f.Err, "warning:", audit.UnansweredWarning(request))
+	}
+
+	r := &challenged{
+		File: cmp.Or(f.out, m.Name()+".request"), Requester: conn.Address(), Author: m.Author,
+		Module: m.Module(), Unanswered: unanswered,
+	}
+	return r, cmp.Or(checkNew(r.File), checkNew(f.excerpt))
+}
+
+// write asks for consent, and then writes the request for the selected rows, and any excerpt.
+func (f *challenger) write(
+	ctx context.Context, conn *cli.Conn, m *client.CommittedModel, r *challenged, requests [][]byte,
+	writeExcerpt func() error,
+) (err error) {
 	if err := agree(f.Env, conn, f.yes, r.disclosureText(m.Name())); err != nil {
 		return err
 	}
 
 	var file []byte
-	file, r.Request, err = m.Challenge(ctx, r.Selection, excerpt.Requests)
+	file, r.Request, err = m.Challenge(ctx, r.Selection, requests)
 	conn.Progress.Done()
 	if err != nil {
 		return err
@@ -156,7 +196,7 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 
 	err = userfile.Create(r.File, file, 0o600)
 	if f.excerpt != "" {
-		err = errors.Join(err, auditfiles.WriteExcerpt(f.excerpt, excerpt))
+		err = errors.Join(err, writeExcerpt())
 	}
 	if err != nil {
 		return err

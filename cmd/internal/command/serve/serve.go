@@ -15,11 +15,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/tlsfiles"
 )
@@ -42,7 +44,7 @@ type scoreFlags struct {
 	cli.GatewayFlags
 
 	listen, monitor, cert, key string
-	apiKeys                    string
+	apiKeys, record            string
 	noFailover                 bool
 	budgetPeriod               time.Duration
 	replies                    repliesFlags
@@ -87,6 +89,8 @@ func New(env *cli.Env) *cobra.Command {
 	flags.BoolVar(&f.Open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
 	flags.BoolVar(&f.Open.Shareable, "proofs", false,
 		"let callers fetch a public Brain's proofs; rounds its scores")
+	flags.StringVar(&f.record, "record", "",
+		"keep each row and its signed answer in this `directory`, for audits")
 	flags.Var(cli.AuthorFlag{Address: &f.Open.Author}, "author",
 		"serve only Brains that this address has sealed")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7490", "address; all but loopback need --tls-cert")
@@ -109,6 +113,11 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	c.Now = time.Now
 	if env.JSON {
 		c.Log = slog.New(slog.NewJSONHandler(env.Err, nil))
+	}
+
+	c.Record, err = f.openRecord()
+	if err != nil {
+		return err
 	}
 
 	closeStore, err := f.replies.open(&c.Replies)
@@ -188,6 +197,23 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	})
 	defer stop()
 	return s.Serve(work, l, monitor, ctx.Done())
+}
+
+// openRecord returns the recorder of --record, or nil without that flag.
+func (f *scoreFlags) openRecord() (*quotes.Recorder, error) {
+	if f.record == "" {
+		return nil, nil //nolint:nilnil // A server needs no record.
+	}
+	if f.Open.Garbled != client.GarbledAlways {
+		return nil, usage.Errorf("--record needs --garbled=always, because the evidence of any other " +
+			"answer would reveal a key that all rows share")
+	}
+
+	recorder, err := quotes.NewRecorder(f.record, time.Now)
+	if err != nil {
+		return nil, usage.Wrap(err)
+	}
+	return recorder, nil
 }
 
 // openAPIKeys returns the keys of --api-keys, or else the single key. It sets the endpoint's key.

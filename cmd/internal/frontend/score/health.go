@@ -24,6 +24,7 @@ const (
 	reasonUnreachable = "unreachable"
 	reasonReplies     = "replies_unavailable"
 	reasonRepliesFull = "replies_full"
+	reasonRecord      = "record_unavailable"
 	reasonWithdrawn   = "withdrawn"
 	reasonOther       = "failure"
 )
@@ -83,6 +84,7 @@ func reasons() []reason {
 		own(gateway.CodeBudget, "the server's budget is spent"),
 		own(client.ProblemPrice, "the price exceeds the limit"),
 		own("loss_limit", "too many payments have bought no answer"),
+		own(reasonRecord, "the directory of --record is full or cannot be written"),
 		{code: "seal_expired", text: "the model's seal has expired", reopens: true, remedy: tryElsewhere},
 		{
 			code: reasonWithdrawn, text: "the model or its version is not offered", reopens: true,
@@ -133,6 +135,7 @@ func (s *Server) modelFaults(m *model) []error {
 	if quota != nil && *quota == 0 {
 		faults = append(faults, m.quotaError(0, 1))
 	}
+	faults = append(faults, s.checkRecord(m))
 	return append(faults, s.config.Gateway.CheckBudget(price, m.brain.QuestionsMin()))
 }
 

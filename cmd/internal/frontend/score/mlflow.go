@@ -123,6 +123,9 @@ func (m *model) writePredictions(
 	if body["predictions"] != nil {
 		m.describeAnswers(w.Header(), results)
 	}
+	if names := quoteNames(results); names != nil {
+		body["quotes"] = names
+	}
 	if refused != nil {
 		body["refused_rows"] = refused
 	}

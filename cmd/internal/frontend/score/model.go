@@ -30,6 +30,8 @@ type model struct {
 	brain *client.Brain
 	// pinned reports that the user has named the version by its digest.
 	pinned bool
+	// recordedModule is the module's file. It is nil unless the server records quotes.
+	recordedModule []byte
 
 	onEvent   func(client.Event)
 	refreshes chan refreshRequest
@@ -101,6 +103,10 @@ func (s *Server) open(ctx context.Context, ref string) (*model, error) {
 		}
 	}
 	if err := m.checkPredictions(s.config.Predictions); err != nil {
+		return nil, err
+	}
+
+	if err := s.prepareRecord(ctx, m); err != nil {
 		return nil, err
 	}
 

@@ -18,7 +18,13 @@ import (
 func (s *Server) enqueue(
 	ctx context.Context, c call, rows []client.Row,
 ) ([]client.RowAnswer, error) {
-	caller := gateway.Caller{Gone: ctx.Done(), Stored: c.key != ""}
+	release, err := s.reserveRecord(c.model, len(rows))
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
+	caller := gateway.Caller{Gone: ctx.Done(), Stored: c.key != "", OnQuote: s.quoteWriter(c, rows)}
 	caller.Deadline, _ = ctx.Deadline()
 	if len(rows) <= client.FailoverRowsMax {
 		caller.QueueTimeout = s.config.QueueTimeout
@@ -31,7 +37,7 @@ func (s *Server) enqueue(
 	case errors.Is(err, gateway.ErrDeadline):
 		return nil, errWouldBeLate()
 	}
-	return answers, err
+	return answers, recordError(err)
 }
 
 func errWouldBeLate() error {

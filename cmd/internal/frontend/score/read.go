@@ -76,6 +76,9 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 		}
 		notices := slices.Concat(row.Notices, shared)
 		list[i] = client.Row{Request: row.Request, Err: row.Err, Notices: notices}
+		if c.recorded != nil {
+			c.noteIdentifiers(i, &list[i], table.Columns, row.Cells)
+		}
 	}
 	return list, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
@@ -18,6 +19,8 @@ const (
 	fixedBytes, textBytes = 160, 256
 	// taskBytes holds the task and the proof token of a public Brain.
 	taskBytes = 144
+	// quoteBytes holds the name of a recorded quote.
+	quoteBytes = 3 + quotes.NameBytes
 	// numberBytes and reasonBytes hold a score or a reason apart from its name.
 	numberBytes, reasonBytes = 15, 27
 	// nameBytes is assumed for a name that the manifest does not declare.
@@ -38,6 +41,9 @@ func (m *model) resultBytes(why bool) int {
 	size := fixedBytes + textBytes + len(m.Version) + max(label, longest(m.Classes))
 	if !m.Sealed {
 		size += taskBytes
+	}
+	if m.recordedModule != nil {
+		size += quoteBytes
 	}
 
 	// A classifier that declares no numbers usually has one for each class, and a confidence.
@@ -111,8 +117,9 @@ func (c resultCodec) encode(r *scorev1.Result, request []byte) []byte {
 			Code:    "reply_too_large",
 			Message: "the answer cannot be stored; the model's manifest must declare answer.numbers",
 		}
-		encoded, _ = proto.Marshal(
-			&scorev1.Result{Price: r.GetPrice(), Module: c.model.Module, Error: tooLarge})
+		encoded, _ = proto.Marshal(&scorev1.Result{
+			Price: r.GetPrice(), Module: c.model.Module, Quote: r.GetQuote(), Error: tooLarge,
+		})
 	}
 	return encoded
 }

@@ -29,6 +29,10 @@ type call struct {
 	why, strict bool
 	// header is that of the response.
 	header http.Header
+	// id identifies the call in its reply and in the log.
+	id string
+	// recorded has each row by its index. It is nil unless the server records quotes.
+	recorded map[int]*recordedRow
 }
 
 // Score implements the method of ScoreService.
@@ -97,6 +101,9 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 		recordOutcome(ctx, outcome)
 	}()
 
+	if s.config.Record != nil {
+		c.recorded = make(map[int]*recordedRow)
+	}
 	rows, err := s.read(ctx, c)
 	if err != nil {
 		return nil, err
@@ -130,6 +137,9 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 			return s.answer(ctx, c, pick(rows, valid))
 		}
 		answers, replayed, err = s.answerOnce(ctx, c, requestDigest(c.why, rows), pick(rows, valid))
+		if unrecorded := s.checkRecorded(answers); unrecorded != nil {
+			return nil, unrecorded
+		}
 		return answers, err
 	})
 	if answers == nil {
@@ -203,6 +213,9 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 		}
 		if answers != nil {
 			results[i].Price = answers[i].Cost.Price
+		}
+		if !isRetryable(results[i]) {
+			results[i].Quote = c.quoteOf(rows[i])
 		}
 	}
 	return results, err

@@ -25,6 +25,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
 )
 
@@ -53,8 +54,10 @@ type Config struct {
 	QueueTimeout time.Duration
 	// Replies selects the store for idempotency keys. The server sets its secret, log and clock.
 	Replies replies.Config
-	Log     *slog.Logger
-	Now     func() time.Time
+	// Record, if not nil, keeps a quote of each paid row. The Gateway must only garble.
+	Record *quotes.Recorder
+	Log    *slog.Logger
+	Now    func() time.Time
 
 	// AwaitNode returns when a node is ready. It precedes each attempt to open the models.
 	AwaitNode func(ctx context.Context) error

@@ -1,12 +1,20 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
+
+// notImported warns of a module whose decode can hide a signal in the rounding of its outputs.
+const notImported = "the module is no import, so its own code could turn outputs within the " +
+	"tolerance into any result"
 
 // Lines returns the verdict for people. The lines contain texts of the module.
 func (v *Verdict) Lines() []string {
@@ -22,30 +30,96 @@ func (v *Verdict) Lines() []string {
 		numbers = append(numbers, r.Row)
 		if showAll || !r.Match || r.labelsDiffer() || r.reasonsDiffer() {
 			lines = append(lines, fmt.Sprintf("  row %-5d %s", r.Row, r.text()))
+			lines = append(lines, r.Quote.lines()...)
 		}
 	}
 	if !v.Sampled && !showAll {
 		lines = append(lines, "  rows      "+Ranges(numbers))
 	}
 
+	lines = append(lines, v.scopeLines()...)
+	lines = append(lines, "  module    "+v.Module.String(), "  author    "+v.Author.String(),
+		fmt.Sprintf("  request   %.19s by %s", v.Request, v.Requester),
+		"  tolerance "+v.toleranceText())
+	if v.Unnoticed > 0 {
+		lines = append(lines, fmt.Sprintf("The requester sampled these from %d rows. Wrong scores in "+
+			"up to %.1f %% of them could have gone unnoticed, at 95 %% confidence.", v.TableRows,
+			math.Ceil(1000*v.Unnoticed)/10))
+	}
+	return append(lines, v.conclusion())
+}
+
+// scopeLines say which parts of the answers were compared.
+func (v *Verdict) scopeLines() []string {
+	if v.Quotes != nil {
+		lines := []string{"  compared  every output of " + display.Counted(v.Quotes.Compared, "quote")}
+		if !v.Quotes.Imported {
+			lines = append(lines, "  note      "+notImported)
+		}
+		return lines
+	}
+
 	compared := v.compared()
-	lines = append(lines, "  compared  "+strings.Join(compared, ", "))
+	lines := []string{"  compared  " + strings.Join(compared, ", ")}
 	if slices.Contains(compared, partReasons) {
 		lines = append(lines, "  reasons   only the main ones, without their effects")
 	}
 	for _, part := range v.NotCompared {
 		lines = append(lines, "  note      "+v.omission(part))
 	}
-	lines = append(lines, "  module    "+v.Module.String(), "  author    "+v.Author.String(),
-		fmt.Sprintf("  request   %.19s by %s", v.Request, v.Requester),
-		fmt.Sprintf("  tolerance at most %.2g", v.Tolerance))
-	if v.Unnoticed > 0 {
-		lines = append(lines, fmt.Sprintf("The requester sampled these from %d rows. Wrong scores in "+
-			"up to %.1f %% of them could have gone unnoticed, at 95 %% confidence.", v.TableRows,
-			math.Ceil(1000*v.Unnoticed)/10))
+	return lines
+}
+
+// toleranceText returns the tolerance of each number in its own unit. A quote's number can match
+// without having one, and must not look exact then.
+func (v *Verdict) toleranceText() string {
+	unbounded := make(map[string]bool)
+	for _, r := range v.Rows {
+		for name := range r.Recorded {
+			_, bounded := r.Tolerance[name]
+			unbounded[name] = unbounded[name] || !bounded
+		}
 	}
-	return append(lines,
-		"This proves the committed model's scores for these rows, not the encrypted run.")
+
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(unbounded)) {
+		if unbounded[name] {
+			parts = append(parts, fmt.Sprintf("unknown for %q", name))
+		} else {
+			parts = append(parts, fmt.Sprintf("at most %.2g for %q", v.Tolerances[name], name))
+		}
+	}
+	return cmp.Or(strings.Join(parts, ", "), "unknown, since no number was compared")
+}
+
+func (v *Verdict) conclusion() string {
+	switch {
+	case v.Quotes == nil:
+		return "This proves the committed model's scores for these rows, not the encrypted run."
+	case v.refuted() > 0:
+		return "The author, or all signers of such a quote, are at fault. The requester alone cannot " +
+			"cause this."
+	}
+	return "The times, applicants and completeness of the quotes rest on the requester's word."
+}
+
+// lines name the quote and its signers. e may be nil.
+func (e *Evidence) lines() []string {
+	if e == nil {
+		return nil
+	}
+
+	lines := []string{"    quote   " + e.File}
+	for _, signer := range e.Signers {
+		lines = append(lines, "    signer  "+signer.String())
+	}
+	return lines
+}
+
+// UnansweredWarning names a request that the author has not answered.
+func UnansweredWarning(r client.UnansweredRequest) string {
+	return fmt.Sprintf("the request %.19s to this author has no verified certificate. Treat that as a "+
+		"failed audit; if you never sent it, delete %s in your --home", r.Request, r.File)
 }
 
 // Warnings describes the parts of the answers that were not compared. Identifiers are no such part,
@@ -55,6 +129,9 @@ func (v *Verdict) Warnings() (warnings []string) {
 		if part != partIdentifiers {
 			warnings = append(warnings, v.omission(part))
 		}
+	}
+	if v.Quotes != nil && !v.Quotes.Imported {
+		warnings = append(warnings, notImported)
 	}
 	return warnings
 }

@@ -26,12 +26,18 @@ type Verdict struct {
 	// Matches counts the rows that match. Tolerance is the largest of any compared number.
 	Matches   int     `json:"matches"`
 	Tolerance float64 `json:"tolerance"`
+	// Tolerances has the largest tolerance of each number, in that number's unit.
+	Tolerances map[string]float64 `json:"tolerances"`
 	// Unnoticed is the share of wrong rows that a sample of this size misses once in 20 times. It is
 	// set if all rows of a sample match.
 	Unnoticed float64 `json:"unnoticed_share,omitempty"`
 	// NotCompared has the parts of [Row.NotCompared] that any row has.
 	NotCompared []string `json:"not_compared"`
 	Rows        []Row    `json:"rows"`
+	// Quotes is nil unless the answers are recorded quotes.
+	Quotes *Signed `json:"quotes,omitempty"`
+	// Unanswered has the user's other requests to the author that have no certificate.
+	Unanswered []client.UnansweredRequest `json:"unanswered,omitempty"`
 }
 
 // A Row has both answers to a row. Its maps have the numbers that were recorded.
@@ -56,6 +62,8 @@ type Row struct {
 	Difference string `json:"difference,omitempty"`
 	// Undecided reports that such a row is not shown to be wrong either.
 	Undecided bool `json:"undecided,omitempty"`
+	// Quote is nil unless the recorded answer is a quote.
+	Quote *Evidence `json:"quote,omitempty"`
 }
 
 // Judge compares a certificate with the challenged table, or with its [Excerpt].
@@ -77,12 +85,7 @@ func (t *Table) Judge(ctx context.Context, c *client.Certificate) (*Verdict, err
 	if err != nil {
 		return nil, err
 	}
-	m := c.Model
-	v := &Verdict{
-		Brain: m.Name(), Version: m.Manifest().Version, Module: m.Module(), Author: m.Author,
-		Request: c.Request, Requester: c.Requester, Outdated: c.Outdated, TableRows: c.TableRows,
-		Sampled: c.Sampled,
-	}
+	m, v := c.Model, newVerdict(c)
 	for i, reply := range replies {
 		pair := comparison{
 			recorded: e.Answers[i], certified: reply, labels: m.Manifest().Answer.Labels,
@@ -96,14 +99,26 @@ func (t *Table) Judge(ctx context.Context, c *client.Certificate) (*Verdict, err
 	return v, nil
 }
 
+// newVerdict returns a verdict without rows.
+func newVerdict(c *client.Certificate) *Verdict {
+	m := c.Model
+	return &Verdict{
+		Brain: m.Name(), Version: m.Manifest().Version, Module: m.Module(), Author: m.Author,
+		Request: c.Request, Requester: c.Requester, Outdated: c.Outdated, TableRows: c.TableRows,
+		Sampled: c.Sampled,
+	}
+}
+
 // summarize sets the fields that follow from the rows.
 func (v *Verdict) summarize() {
+	v.Tolerances = make(map[string]float64)
 	for _, row := range v.Rows {
 		if row.Match {
 			v.Matches++
 		}
-		for _, tolerance := range row.Tolerance {
+		for name, tolerance := range row.Tolerance {
 			v.Tolerance = max(v.Tolerance, tolerance)
+			v.Tolerances[name] = max(v.Tolerances[name], tolerance)
 		}
 	}
 
@@ -129,10 +144,29 @@ func (v *Verdict) omitted(part string) (n int) {
 	return n
 }
 
+// refuted counts the rows that are shown to be wrong.
+func (v *Verdict) refuted() (n int) {
+	for _, row := range v.Rows {
+		if !row.Match && !row.Undecided {
+			n++
+		}
+	}
+	return n
+}
+
 // Err returns an error unless all rows match.
 func (v *Verdict) Err() error {
 	if v.Matches == len(v.Rows) {
 		return nil
+	}
+	if v.Quotes != nil && v.refuted() > 0 {
+		return fmt.Errorf("%w: the certificate is valid, and refutes the signed answers to %d of its "+
+			"%d rows", client.ErrVerification, v.refuted(), len(v.Rows))
+	}
+	if v.Quotes != nil {
+		return fmt.Errorf("%w: the certificate is valid, but %d of its %d rows have no quote; name the "+
+			"challenged record, or the file of one quote", client.ErrVerification, len(v.Rows)-v.Matches,
+			len(v.Rows))
 	}
 	return fmt.Errorf("%w: the certificate is valid, but does not confirm %d of %d recorded "+
 		"answers; check that yours are in the table's order, with all their digits and the "+

@@ -12,7 +12,7 @@ import (
 // A Comparison names the records that a certificate must agree with, and the parties that it must
 // be from.
 type Comparison struct {
-	// Rows and Scores are the files, as for [Open].
+	// Rows and Scores are the files, as for [Open]. Without Scores, Rows names recorded quotes.
 	Rows, Scores string
 	Reading      client.RowOptions
 	// Requester is zero for the client itself. Only then may Author be zero.
@@ -25,11 +25,18 @@ type Comparison struct {
 func (m *Comparison) Judge(
 	ctx context.Context, c *client.Client, certificate []byte,
 ) (*audit.Verdict, error) {
-	files, err := Open(ctx, m.Rows, m.Scores)
-	if err != nil {
-		return nil, err
+	judge := m.judgeQuotes
+	if m.Scores != "" {
+		files, err := Open(ctx, m.Rows, m.Scores)
+		if err != nil {
+			return nil, err
+		}
+		defer files.Close()
+
+		judge = func(ctx context.Context, c *client.Certificate) (*audit.Verdict, error) {
+			return m.judgeTable(ctx, c, files)
+		}
 	}
-	defer files.Close()
 
 	verified, err := c.VerifyCertificate(ctx, certificate, m.Requester)
 	if err != nil {
@@ -39,13 +46,33 @@ func (m *Comparison) Judge(
 		return nil, err
 	}
 
+	v, err := judge(ctx, verified)
+	if err != nil {
+		return nil, err
+	}
+
+	v.Unanswered, err = verified.Model.Unanswered()
+	return v, err
+}
+
+func (m *Comparison) judgeQuotes(
+	ctx context.Context, c *client.Certificate,
+) (*audit.Verdict, error) {
 	done := m.OnRead()
-	table, err := files.Table(ctx, verified.Model, m.Reading)
+	defer done()
+	return audit.JudgeQuotes(ctx, c, m.Rows)
+}
+
+func (m *Comparison) judgeTable(
+	ctx context.Context, c *client.Certificate, files *Files,
+) (*audit.Verdict, error) {
+	done := m.OnRead()
+	table, err := files.Table(ctx, c.Model, m.Reading)
 	done()
 	if err != nil {
 		return nil, err
 	}
-	return table.Judge(ctx, verified)
+	return table.Judge(ctx, c)
 }
 
 // checkAuthor requires the expected author. A user who made the request may omit it.

@@ -400,7 +400,7 @@ func (x *ScoreResponse) GetResults() []*Result {
 
 type Result struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Set if the row has no answer. Of the other fields, only price can then be set.
+	// Set if the row has no answer. Of the other fields, only price and quote can then be set.
 	Error *RowError `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
 	// The class, or the text of a model that answers one.
 	Label string `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
@@ -433,7 +433,10 @@ type Result struct {
 	// For a public model, the ID of the task that computed the row, in hex. Rows can share a task.
 	Task string `protobuf:"bytes,16,opt,name=task,proto3" json:"task,omitempty"`
 	// The argument of GetProof for that task; empty unless the server runs with --proofs.
-	ProofToken    string `protobuf:"bytes,17,opt,name=proof_token,json=proofToken,proto3" json:"proof_token,omitempty"`
+	ProofToken string `protobuf:"bytes,17,opt,name=proof_token,json=proofToken,proto3" json:"proof_token,omitempty"`
+	// The row's file below the directory of --record, such as "2027-01-05/….quote"; empty without
+	// that flag, and for an invalid or retryable row.
+	Quote         string `protobuf:"bytes,18,opt,name=quote,proto3" json:"quote,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -583,6 +586,13 @@ func (x *Result) GetTask() string {
 func (x *Result) GetProofToken() string {
 	if x != nil {
 		return x.ProofToken
+	}
+	return ""
+}
+
+func (x *Result) GetQuote() string {
+	if x != nil {
+		return x.Quote
 	}
 	return ""
 }
@@ -926,7 +936,7 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x04rows\x18\x02 \x03(\v2\x17.google.protobuf.StructR\x04rows\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\bR\x03why\"D\n" +
 	"\rScoreResponse\x123\n" +
-	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\xea\x05\n" +
+	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\x80\x06\n" +
 	"\x06Result\x121\n" +
 	"\x05error\x18\x01 \x01(\v2\x1b.cerberus.score.v1.RowErrorR\x05error\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12=\n" +
@@ -947,7 +957,8 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\bprotocol\x18\x0f \x01(\tR\bprotocol\x12\x12\n" +
 	"\x04task\x18\x10 \x01(\tR\x04task\x12\x1f\n" +
 	"\vproof_token\x18\x11 \x01(\tR\n" +
-	"proofToken\x1a9\n" +
+	"proofToken\x12\x14\n" +
+	"\x05quote\x18\x12 \x01(\tR\x05quote\x1a9\n" +
 	"\vScoresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +

@@ -1,0 +1,144 @@
+package proof
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/internal/seal/quote"
+)
+
+// A verifiedQuote is the result of "verify" for a quote.
+type verifiedQuote struct {
+	Brain   string        `json:"brain"`
+	Version string        `json:"version"`
+	Module  abi.Digest    `json:"module"`
+	Author  abi.Address   `json:"author"`
+	Signers []abi.Address `json:"signers"`
+	Request any           `json:"request"`
+	Result  quote.Result  `json:"result"`
+	// Unsigned rests on the word of the quote's holder.
+	Unsigned quote.Context `json:"unsigned"`
+}
+
+// runQuote verifies a file of `cerberus serve --record`.
+func (f *verifyFlags) runQuote(c *cobra.Command, args []string, data []byte) error {
+	var author abi.Address
+	if f.author != "" && (cli.AuthorFlag{Address: &author}).Set(f.author) != nil {
+		return usage.Errorf("--author %.80q is not an address", f.author)
+	}
+	if f.voters != nil || f.checkpoints != nil {
+		return usage.Errorf("--voters and --checkpoint apply to a receipt, but this is a quote")
+	}
+
+	q, err := client.ParseQuote(data)
+	if err != nil {
+		return err
+	}
+	if !author.IsZero() && q.Author != author {
+		return fmt.Errorf("%w: the quote is from a seal of %s, not of the author %s",
+			client.ErrVerification, q.Author, author)
+	}
+
+	return f.WithStore(func(ctx context.Context, conn *cli.Conn, _ []string) error {
+		v, err := f.verifyQuote(ctx, conn.Client, args[0], q)
+		conn.Progress.Done()
+		if err != nil {
+			return err
+		}
+		if f.JSON {
+			return f.PrintJSON(v)
+		}
+
+		lines := v.lines()
+		if author.IsZero() {
+			lines = append(lines, "Anybody can make a seal: compare the author, or require one with --author.")
+		}
+		for i, line := range lines {
+			lines[i] = display.Plain(line)
+		}
+		return f.Printf("%s\n", strings.Join(lines, "\n"))
+	})(c, args)
+}
+
+func (f *verifyFlags) verifyQuote(
+	ctx context.Context, c *client.Client, file string, q *client.Quote,
+) (*verifiedQuote, error) {
+	var dirs []string
+	if f.with != "" {
+		dirs = append(dirs, f.with)
+	}
+
+	m, err := quotes.OpenModel(ctx, c, file, q, dirs...)
+	if err != nil {
+		return nil, err
+	}
+
+	signers, err := m.VerifyQuote(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return &verifiedQuote{
+		Brain: m.Name(), Version: m.Manifest().Version, Module: q.Module, Author: q.Author,
+		Signers: signers, Request: q.Request, Result: q.Result, Unsigned: q.Context,
+	}, nil
+}
+
+// lines describes the quote for people. The lines contain texts of the module and of the file.
+func (v *verifiedQuote) lines() []string {
+	lines := []string{
+		fmt.Sprintf("verified: a signed answer of %s, version %s", v.Brain, v.Version),
+		fmt.Sprintf("  row       %s", v.Request),
+		"  result    " + describeResult(v.Result),
+		"  module    " + v.Module.String(),
+		"  author    " + v.Author.String(),
+	}
+	for _, signer := range v.Signers {
+		lines = append(lines, "  signer    "+signer.String())
+	}
+
+	u := v.Unsigned
+	unsigned := fmt.Sprintf("  unsigned  %s, index %d of call %q", u.Time.Format(time.RFC3339),
+		u.Index, u.Call)
+	for _, name := range slices.Sorted(maps.Keys(u.Identifiers)) {
+		unsigned += fmt.Sprintf(", %q %q", name, u.Identifiers[name])
+	}
+
+	return append(lines, unsigned,
+		"Only a certificate shows that this is the committed model's result: see `cerberus seal challenge`.")
+}
+
+func describeResult(r quote.Result) string {
+	switch r.Status {
+	case quote.Damaged:
+		return "none: the signed answer is damaged"
+	case quote.Refused:
+		return "none: the module refuses the row or its scores"
+	case quote.Scored:
+	}
+
+	var parts []string
+	for _, text := range []string{r.Label, r.Text} {
+		if text != "" {
+			parts = append(parts, fmt.Sprintf("%q", text))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Scores)) {
+		parts = append(parts, fmt.Sprintf("%s %.7g", name, r.Scores[name]))
+	}
+	if len(r.Reasons) > 0 {
+		parts = append(parts, fmt.Sprintf("reasons %q", r.Reasons))
+	}
+	return strings.Join(parts, "  ")
+}
