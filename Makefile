@@ -105,8 +105,8 @@ demo-sealed: build ## Sell the answers of a hidden model in four commands, scree
 	examples/sealed.sh
 
 .PHONY: demo-audit
-demo-audit: ## Certify a secret model's scores, and expose those of a model that lacks one tree
-	go build -o bin/cerberus ./cmd/cerberus
+demo-audit: ## Audit recorded quotes, of an honest vendor and of one that leaves out a tree
+	go build -o bin/ ./cmd/cerberus ./tools/impostor
 	examples/audit.sh
 
 .PHONY: demo-quote
