@@ -9,11 +9,11 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
+	"github.com/cerberus-host/cerberus/internal/seal/certificate/certificatetest"
 )
 
 // orPanic returns the result of a call that cannot fail in a correct program.
@@ -24,14 +24,6 @@ func orPanic[T any](v T, err error) T {
 	return v
 }
 
-// withCommitment commits to the trees of [blindtest.WithForest].
-func withCommitment(b *blindtest.Brain) {
-	prog, _, err := blindtest.Forest().Program(orPanic(fhe.ParamsByName(b.Manifest.Params)))
-	orPanic(prog, err).Outputs[0].Name = "y"
-	prog.Nodes[prog.Nodes[prog.Outputs[0].Node].B].Model.Digest = b.Manifest.Model.Digest
-	b.Commitment = orPanic(certificate.NewModel(b.Manifest, prog, b.Model)).Commitment()
-}
-
 func TestCertificates(t *testing.T) {
 	t.Parallel()
 	ctx, r, store := t.Context(), startMembers(t, 1, 1), client.NewMemStore()
@@ -39,7 +31,7 @@ func TestCertificates(t *testing.T) {
 	b := blindtest.New(t, blindtest.WithForest(t))
 	_, err := buyer.LoadCommitted(ctx, b.Module, a.Address())
 	wantSealError(t, err, client.ErrRefused, "import the model again")
-	b = blindtest.New(t, blindtest.WithForest(t), withCommitment)
+	b = blindtest.New(t, blindtest.WithForest(t), certificatetest.WithCommitment(t))
 	orPanic(a.PublishSealedBrain(ctx, b.Module, b.Model, client.SealTerms{Members: r.members}))
 
 	row := func(key float64) [][]byte { return [][]byte{fmt.Appendf(nil, `{"x": %v}`, key*0x1p-32)} }

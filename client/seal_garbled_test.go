@@ -35,6 +35,7 @@ func TestGarbled(t *testing.T) {
 	t.Run("always sends no ciphertext", r.alwaysGarbles)
 	t.Run("damage changes no call", r.damageChangesNoCall)
 	t.Run("pads the walk", r.padsTheWalk)
+	t.Run("quotes after a failover", r.quotesAfterFailover)
 	t.Run("outlasts a crash between parts", r.garbledOutlastsCrash)
 }
 

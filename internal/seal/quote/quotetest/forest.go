@@ -45,10 +45,9 @@ func ReadModel(ctx context.Context, module, model []byte) (*Model, error) {
 	return &Model{SecretForest: trees, Face: faces.Garbled}, err
 }
 
-// DropLastTree makes the last tree add nothing. It keeps the branches, so that answers keep their
-// length.
-func (m *Model) DropLastTree() {
-	eachLeaf(m.Trees[len(m.Trees)-1], func(values []int64) { clear(values) })
+// DropTree makes a tree add nothing. It keeps the branches, so that answers keep their length.
+func (m *Model) DropTree(i int) {
+	eachLeaf(m.Trees[i], func(values []int64) { clear(values) })
 }
 
 // Shift adds a number of units to one output of all rows.

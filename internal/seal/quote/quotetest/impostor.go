@@ -58,9 +58,11 @@ func (p *Impostor) Server() *http.Server {
 
 	server := &http.Server{Handler: proxy, Protocols: protocols()} //nolint:gosec // It is for loopback.
 	server.Protocols.SetHTTP1(true)
-	server.RegisterOnShutdown(p.transport.CloseIdleConnections)
 	return server
 }
+
+// Close closes the idle connections to the node.
+func (p *Impostor) Close() { p.transport.CloseIdleConnections() }
 
 // RoundTrip implements [http.RoundTripper].
 func (p *Impostor) RoundTrip(req *http.Request) (*http.Response, error) {
