@@ -25,6 +25,8 @@ HEADER = "case | protocol | node | client | latency | 99th percentile | traffic 
 
 # The fewest calls for which a 99th percentile is shown.
 TAIL_CALLS = 100
+# The calls with --record, and those without it.
+RECORDED_CALLS = 300
 
 
 class Case(NamedTuple):
@@ -202,9 +204,35 @@ def measure_model(name: str, options: argparse.Namespace, directory: Path) -> li
     return lines
 
 
+def measure_recording(options: argparse.Namespace, directory: Path) -> str:
+    """Return a table of the latency with --record. Calls alternate, so that drift cancels."""
+    model = Model("xgb", options.data, options.program, directory)
+    with ExitStack() as stack:
+        vendor = Vendor(stack, options.program, model.module)
+        record = stack.enter_context(tempfile.TemporaryDirectory(dir=directory))
+        buyers = [
+            Buyer(stack, vendor, vendor.sell(), flags=["--garbled=always", *flags])
+            for flags in ([], [f"--record={record}"])
+        ]
+        for buyer in buyers:
+            model.call(buyer)
+            settle(buyer)
+
+        seconds = [[model.call(buyer).seconds for buyer in buyers] for _ in range(RECORDED_CALLS)]
+        sizes = [file.stat().st_size for file in Path(record).glob("*/*.quote")]
+
+    if len(sizes) != 1 + RECORDED_CALLS:
+        raise RuntimeError(f"{1 + RECORDED_CALLS} calls have left {len(sizes)} quotes")
+
+    plain, recorded = np.median(seconds, axis=0)
+    cells = [duration(plain), duration(recorded), f"**{recorded / plain:.2f}**"]
+    header = "case | without | with `--record` | ratio | file"
+    return present.table(header, [[CASES["row"].title, *cells, f"{rough(max(sizes) / 1e6)} MB"]])
+
+
 def parse_arguments() -> argparse.Namespace:
     """Parse the command line."""
-    names = [*CASES, "memory"]
+    names = [*CASES, "memory", "record"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the cerberus to measure")
     parser.add_argument("data", help="a directory with spambase-train.csv")
@@ -229,6 +257,9 @@ def main() -> None:
             model = Model("xgb", options.data, options.program, directory)
             side = Side(stack, options.program, model, "always")
             tables["memory"] = side.memory(options.memory_rows)
+
+        if "record" in options.cases:
+            tables["record"] = measure_recording(options, directory)
 
     print(*tables.values(), sep="\n")
     if options.page:
