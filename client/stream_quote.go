@@ -35,8 +35,8 @@ func (b *Brain) completeQuote(q *Quote, reply Reply) {
 // passQuotes calls OnQuote for the answers to the first of some rows. With an error, it returns
 // only the answers before the one that has failed.
 //
-// It runs in the job's goroutine. If the quotes waited for earlier rows, as the answers do, one slow
-// call could keep thousands of them in memory.
+// It runs in the job's goroutine. If the quotes waited for earlier rows, as the answers do, one
+// slow call could keep thousands of them in memory.
 func (s *stream) passQuotes(rows []*streamRow, answers []RowAnswer) ([]RowAnswer, error) {
 	for i := range answers {
 		q := answers[i].quote

@@ -56,7 +56,9 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(os.Stdout, "http://"+l.Addr().String())
+	if _, err := fmt.Fprintln(os.Stdout, "http://"+l.Addr().String()); err != nil {
+		return err
+	}
 
 	server := quotetest.NewImpostor(node, key, model).Server()
 	context.AfterFunc(ctx, func() { _ = server.Close() })

@@ -63,7 +63,8 @@ func (f *verifyFlags) runQuote(c *cobra.Command, args []string, data []byte) err
 
 		lines := v.lines()
 		if author.IsZero() {
-			lines = append(lines, "Anybody can make a seal: compare the author, or require one with --author.")
+			lines = append(lines,
+				"Anybody can make a seal: compare the author, or require one with --author.")
 		}
 		for i, line := range lines {
 			lines[i] = display.Plain(line)
@@ -116,7 +117,7 @@ func (v *verifiedQuote) lines() []string {
 	}
 
 	return append(lines, unsigned,
-		"Only a certificate shows that this is the committed model's result: see `cerberus seal challenge`.")
+		"Only a certificate shows that this is the committed model's result.")
 }
 
 func describeResult(r quote.Result) string {

@@ -58,7 +58,9 @@ func (f *challenger) runQuotes(ctx context.Context, conn *cli.Conn, ref, path st
 			display.Plain(name), other)
 	}
 
-	return f.write(ctx, conn, m, r, requests, func() error { return sample.WriteExcerpt(f.excerpt, m) })
+	return f.write(ctx, conn, m, r, requests, func() error {
+		return sample.WriteExcerpt(f.excerpt, m)
+	})
 }
 
 // sampleOf selects quotes as the flags say. One file is no sample, since the user has chosen it.

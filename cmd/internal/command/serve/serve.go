@@ -109,14 +109,10 @@ func New(env *cli.Env) *cobra.Command {
 
 func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	c := &f.config
-	c.Log = slog.New(slog.NewTextHandler(env.Err, nil))
+	c.Log = newLog(env)
 	c.Now = time.Now
-	if env.JSON {
-		c.Log = slog.New(slog.NewJSONHandler(env.Err, nil))
-	}
 
-	c.Record, err = f.openRecord()
-	if err != nil {
+	if err := f.openRecord(); err != nil {
 		return err
 	}
 
@@ -199,21 +195,30 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	return s.Serve(work, l, monitor, ctx.Done())
 }
 
-// openRecord returns the recorder of --record, or nil without that flag.
-func (f *scoreFlags) openRecord() (*quotes.Recorder, error) {
+func newLog(env *cli.Env) *slog.Logger {
+	if env.JSON {
+		return slog.New(slog.NewJSONHandler(env.Err, nil))
+	}
+	return slog.New(slog.NewTextHandler(env.Err, nil))
+}
+
+// openRecord sets the server's recorder, if --record is given.
+func (f *scoreFlags) openRecord() error {
 	if f.record == "" {
-		return nil, nil //nolint:nilnil // A server needs no record.
+		return nil
 	}
 	if f.Open.Garbled != client.GarbledAlways {
-		return nil, usage.Errorf("--record needs --garbled=always, because the evidence of any other " +
+		return usage.Errorf("--record needs --garbled=always, because the evidence of any other " +
 			"answer would reveal a key that all rows share")
 	}
 
 	recorder, err := quotes.NewRecorder(f.record, time.Now)
 	if err != nil {
-		return nil, usage.Wrap(err)
+		return usage.Wrap(err)
 	}
-	return recorder, nil
+
+	f.config.Record = recorder
+	return nil
 }
 
 // openAPIKeys returns the keys of --api-keys, or else the single key. It sets the endpoint's key.

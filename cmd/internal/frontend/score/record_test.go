@@ -183,7 +183,7 @@ func TestFailedWriteFailsTheRow(t *testing.T) {
 	var runs atomic.Int32
 	r.beforeRun.Store(new(func() { runs.Add(1) }))
 	got := r.call(t.Context(), zeroRow, "k")[0]
-	if e := got.GetError(); e.GetCode() != reasonRecord || !e.GetRetryable() || got.GetPrice() != "1" ||
+	if got.GetError().GetCode() != reasonRecord || !isRetryable(got) || got.GetPrice() != "1" ||
 		got.GetScores() != nil {
 		t.Errorf("got %v for a row without a quote", got)
 	}
@@ -230,7 +230,8 @@ func TestRecordingReplicasShareReplies(t *testing.T) {
 	b.verified(b.call(t.Context(), zeroRow, "new")[0].GetQuote())
 	b.wantQuotes(3)
 
-	r.replicaFor(redis, client.GarbledAlways).want(200, "garbled", scorePath, zeroRow, keyHeader, "old")
+	plain := r.replicaFor(redis, client.GarbledAlways)
+	plain.want(200, "garbled", scorePath, zeroRow, keyHeader, "old")
 	b.want(400, "without --record", scorePath, zeroRow, keyHeader, "old")
 }
 

@@ -201,7 +201,7 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 	answers, err := s.ask(ctx, c, rows)
 
 	results := make([]*scorev1.Result, len(rows))
-	for i := range rows {
+	for i, row := range rows {
 		switch {
 		case answers == nil || errors.Is(answers[i].Err, client.ErrNotAsked):
 			results[i] = &scorev1.Result{Error: rowError(err, true)}
@@ -215,7 +215,7 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 			results[i].Price = answers[i].Cost.Price
 		}
 		if !isRetryable(results[i]) {
-			results[i].Quote = c.quoteOf(rows[i])
+			results[i].Quote = c.quoteOf(row)
 		}
 	}
 	return results, err

@@ -118,8 +118,8 @@ func (e *Evidence) lines() []string {
 
 // UnansweredWarning names a request that the author has not answered.
 func UnansweredWarning(r client.UnansweredRequest) string {
-	return fmt.Sprintf("the request %.19s to this author has no verified certificate. Treat that as a "+
-		"failed audit; if you never sent it, delete %s in your --home", r.Request, r.File)
+	return fmt.Sprintf("the request %.19s to this author has no verified certificate. Treat that as "+
+		"a failed audit; if you never sent it, delete %s in your --home", r.Request, r.File)
 }
 
 // Warnings describes the parts of the answers that were not compared. Identifiers are no such part,

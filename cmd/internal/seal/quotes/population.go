@@ -3,9 +3,9 @@ package quotes
 import (
 	"cmp"
 	"context"
-	crand "crypto/rand"
+	"crypto/rand"
 	"fmt"
-	"math/rand/v2"
+	"math/big"
 	"slices"
 	"strings"
 	"time"
@@ -144,8 +144,8 @@ func (p *Population) Sample(n int) (*Sample, error) {
 // All selects every scored quote.
 func (p *Population) All() (*Sample, error) {
 	if p.Scored > certificate.RowsMax {
-		return nil, usage.Errorf("a request has at most %d rows, but %d quotes have a score; use --sample",
-			certificate.RowsMax, p.Scored)
+		return nil, usage.Errorf("a request has at most %d rows, but %d quotes have a score; use "+
+			"--sample", certificate.RowsMax, p.Scored)
 	}
 	return p.draw(p.Scored)
 }
@@ -158,20 +158,30 @@ func (p *Population) draw(n int) (*Sample, error) {
 			client.ErrUsage, p.Damaged, p.Refused)
 	}
 
-	// An author who could predict the sample would answer just those rows honestly.
-	var seed [32]byte
-	_, _ = crand.Read(seed[:])                // It never fails.
-	random := rand.New(rand.NewChaCha8(seed)) //nolint:gosec // ChaCha8 is a secure generator.
-
 	s := new(Sample)
-	for _, i := range random.Perm(p.Scored)[:n] {
+	for _, i := range choose(n, p.Scored) {
 		s.Files = append(s.Files, p.files[i])
 	}
 
 	s.TableRows = p.Scored + p.Unscored()
-	for _, i := range random.Perm(s.TableRows)[:n] {
+	for _, i := range choose(n, s.TableRows) {
 		s.Rows = append(s.Rows, i+1)
 	}
 	slices.Sort(s.Rows)
 	return s, nil
+}
+
+// choose returns n distinct numbers below a limit, in a uniform order that nobody can predict.
+func choose(n, limit int) []int {
+	numbers := make([]int, limit)
+	for i := range numbers {
+		numbers[i] = i
+	}
+
+	for i := range n {
+		offset, _ := rand.Int(rand.Reader, big.NewInt(int64(limit-i))) // It never fails.
+		j := i + int(offset.Int64())
+		numbers[i], numbers[j] = numbers[j], numbers[i]
+	}
+	return numbers[:n]
 }

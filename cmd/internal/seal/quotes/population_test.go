@@ -36,8 +36,8 @@ func TestSampleIsUniform(t *testing.T) {
 	dir := t.TempDir()
 	days := slices.Concat(slices.Repeat([]string{"a/day1"}, 18), []string{"a/day2"},
 		slices.Repeat([]string{"b/day2"}, 6))
-	statuses := []quote.Status{quote.Damaged, quote.Damaged, quote.Damaged, quote.Refused, quote.Refused}
-	statuses = append(statuses, slices.Repeat([]quote.Status{quote.Scored}, 20)...)
+	statuses := slices.Concat(slices.Repeat([]quote.Status{quote.Damaged}, 3),
+		slices.Repeat([]quote.Status{quote.Refused}, 2), slices.Repeat([]quote.Status{quote.Scored}, 20))
 	for i, day := range days {
 		write(dir, fmt.Sprintf("%s/%02d.quote", day, i), header(i, statuses[i]))
 	}
@@ -104,7 +104,8 @@ func TestSampleHidesUnscoredQuotes(t *testing.T) {
 
 func TestScanChoosesOneVersion(t *testing.T) {
 	dir := t.TempDir()
-	newer, otherModel, otherAuthor := header(5, quote.Scored), header(9, quote.Scored), header(2, quote.Scored)
+	newer, otherModel := header(5, quote.Scored), header(9, quote.Scored)
+	otherAuthor := header(2, quote.Scored)
 	newer.Module = abi.Digest{2}
 	otherModel.Model, otherModel.Module = "fraud", abi.Digest{3}
 	otherAuthor.Author = abi.Address{2}
@@ -116,10 +117,14 @@ func TestScanChoosesOneVersion(t *testing.T) {
 	if p.Module != newer.Module || p.Scored != 1 || p.Other != 3 || len(p.OtherVersions) != 2 {
 		t.Errorf("got %+v, want the newest version", p)
 	}
-	if p := scan(t, dir, "risk@"+abi.Digest{1}.String()); p.Author != (abi.Address{1}) || p.Scored != 1 {
+
+	p = scan(t, dir, "risk@"+abi.Digest{1}.String())
+	if p.Author != (abi.Address{1}) || p.Scored != 1 {
 		t.Errorf("got %+v, want the pinned version", p)
 	}
-	if p := must(quotes.Scan(t.Context(), dir, "risk", otherAuthor.Author)); p.Author != otherAuthor.Author {
+
+	p = must(quotes.Scan(t.Context(), dir, "risk", otherAuthor.Author))
+	if p.Author != otherAuthor.Author {
 		t.Errorf("got %+v, want the named author", p)
 	}
 

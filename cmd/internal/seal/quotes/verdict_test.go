@@ -105,7 +105,9 @@ func checkTolerance(t *testing.T, v *vendor, cert *client.Certificate, keys ...u
 func checkRecord(t *testing.T, v *vendor, cert *client.Certificate) {
 	t.Helper()
 	dir := t.TempDir()
-	judge := func(path string) *audit.Verdict { return must(audit.JudgeQuotes(t.Context(), cert, path)) }
+	judge := func(path string) *audit.Verdict {
+		return must(audit.JudgeQuotes(t.Context(), cert, path))
+	}
 
 	first := write(dir, "1/a.quote", v.quote(t, 0))
 	write(dir, "1/other.quote", v.quote(t, 7))
@@ -213,7 +215,8 @@ func (c *court) checkEveryOutput(t *testing.T) {
 	}
 
 	v, text := judge(func(*quotetest.Model) {})
-	if v.Err() != nil || len(v.Warnings()) > 0 || !(0 < v.Tolerances["malignant"] && v.Tolerance < 1e-3) {
+	if v.Err() != nil || len(v.Warnings()) > 0 || v.Tolerances["malignant"] == 0 ||
+		v.Tolerance > 1e-3 {
 		t.Errorf("for the committed trees, got %s", text)
 	}
 

@@ -40,6 +40,9 @@ func TestForgedQuotes(t *testing.T) {
 	stranger.Members = []*identity.Key{quotetest.NewKey(t)}
 	otherVersion.Module[0] ^= 1
 
+	damaged, refused := quote.Result{Status: quote.Damaged}, quote.Result{Status: quote.Refused}
+	outsider := stranger.Members[0]
+
 	const unsigned, otherSeal = "no member of the seal has signed", "another author or module"
 	for name, tt := range map[string]struct {
 		forge func(q *client.Quote)
@@ -55,14 +58,14 @@ func TestForgedQuotes(t *testing.T) {
 		"score":   {func(q *client.Quote) { q.Result.Scores["score"] += 1e-9 }, "its result"},
 		"label":   {func(q *client.Quote) { q.Result.Label = "maybe" }, "its result"},
 		"reasons": {func(q *client.Quote) { q.Result.Reasons = []string{"Age"} }, "its result"},
-		"damage":  {func(q *client.Quote) { q.Result = quote.Result{Status: quote.Damaged} }, "its result"},
-		"refusal": {func(q *client.Quote) { q.Result = quote.Result{Status: quote.Refused} }, "its result"},
+		"damage":  {func(q *client.Quote) { q.Result = damaged }, "its result"},
+		"refusal": {func(q *client.Quote) { q.Result = refused }, "its result"},
 
 		"no signer":     {func(q *client.Quote) { q.Signatures = nil }, "no signature"},
 		"short":         {func(q *client.Quote) { q.Signatures[1].Value = []byte{1} }, "wrong length"},
 		"twice":         {func(q *client.Quote) { q.Signatures[1] = q.Signatures[0] }, "twice"},
-		"stranger":      {func(q *client.Quote) { v.Sign(q, stranger.Members...) }, unsigned},
-		"second":        {func(q *client.Quote) { v.Sign(q, v.Members[0], stranger.Members[0]) }, unsigned},
+		"stranger":      {func(q *client.Quote) { v.Sign(q, outsider) }, unsigned},
+		"second":        {func(q *client.Quote) { v.Sign(q, v.Members[0], outsider) }, unsigned},
 		"own seal":      {func(q *client.Quote) { stranger.Sign(q, stranger.Members...) }, otherSeal},
 		"other version": {func(q *client.Quote) { otherVersion.Sign(q, v.Members...) }, otherSeal},
 		"own author": {func(q *client.Quote) {

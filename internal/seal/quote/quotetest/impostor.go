@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"sync"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -56,7 +57,7 @@ func (p *Impostor) Server() *http.Server {
 		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(p.node) },
 	}
 
-	server := &http.Server{Handler: proxy, Protocols: protocols()} //nolint:gosec // It is for loopback.
+	server := &http.Server{Handler: proxy, Protocols: protocols(), ReadHeaderTimeout: time.Minute}
 	server.Protocols.SetHTTP1(true)
 	return server
 }

@@ -26,7 +26,8 @@ type Vendor struct {
 func NewVendor(tb testing.TB, model *Model, module abi.Digest) *Vendor {
 	tb.Helper()
 	return &Vendor{
-		Model: model, Module: module, Author: NewKey(tb), Members: []*identity.Key{NewKey(tb), NewKey(tb)},
+		Model: model, Module: module, Author: NewKey(tb),
+		Members: []*identity.Key{NewKey(tb), NewKey(tb)},
 	}
 }
 
@@ -49,8 +50,8 @@ func (v *Vendor) Seal() string {
 	slices.SortFunc(members, seal.CompareAddresses)
 
 	author := v.Author.Address()
-	text := fmt.Sprintf("cerberus seal 1\ncluster test\nname risk\nkind brain\nauthor 0x%x\nserial 1\n"+
-		"date 2027-01-05\nlast-day 2027-02-05\n", author[:])
+	text := fmt.Sprintf("cerberus seal 1\ncluster test\nname risk\nkind brain\nauthor 0x%x\n"+
+		"serial 1\ndate 2027-01-05\nlast-day 2027-02-05\n", author[:])
 	for _, member := range members {
 		text += fmt.Sprintf("member 0x%x\n", member[:])
 	}
