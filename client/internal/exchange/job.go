@@ -180,14 +180,14 @@ func (a *Answer) open(ctx context.Context) (*Outcome, error) {
 	f.Stats.Total = base.Millis(f.stream.cfg.Env.Now().Sub(f.started))
 	return &Outcome{
 		Replies: replies, Costs: a.costs(), Protocol: f.protocol.Name, Stats: f.Stats,
-		Signers: len(a.signed.signers), Required: a.required(),
+		Signers: len(a.signed.signatures), Required: a.required(),
 	}, nil
 }
 
 func (a *Answer) required() abi.Address {
-	for _, member := range a.signed.signers {
-		if slices.Contains(a.flight.stream.cfg.Signers, member) {
-			return member
+	for _, signature := range a.signed.signatures {
+		if slices.Contains(a.flight.stream.cfg.Signers, signature.Member) {
+			return signature.Member
 		}
 	}
 	return abi.Address{}

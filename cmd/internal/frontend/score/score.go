@@ -31,6 +31,8 @@ type call struct {
 	why, strict bool
 	// header is that of the response.
 	header http.Header
+	// recorded has each row by its index. It is nil unless the server records quotes.
+	recorded map[int]*recordedRow
 }
 
 // Score implements the method of ScoreService.
@@ -102,6 +104,9 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 		recordOutcome(ctx, c.model, len(rows), outcome)
 	}()
 
+	if s.config.Record != nil {
+		c.recorded = make(map[int]*recordedRow)
+	}
 	rows, err = s.read(ctx, c)
 	if err != nil {
 		return nil, err
@@ -135,6 +140,9 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 			return s.answer(ctx, c, pick(rows, valid))
 		}
 		answers, replayed, err = s.answerOnce(ctx, c, requestDigest(c.why, rows), pick(rows, valid))
+		if unrecorded := s.checkRecorded(answers); unrecorded != nil {
+			return nil, unrecorded
+		}
 		return answers, err
 	})
 	if answers == nil {
@@ -196,7 +204,7 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 	answers, err := s.ask(ctx, c, rows)
 
 	results := make([]*scorev1.Result, len(rows))
-	for i := range rows {
+	for i, row := range rows {
 		switch {
 		case answers == nil || errors.Is(answers[i].Err, client.ErrNotAsked):
 			results[i] = &scorev1.Result{Error: rowError(err, true)}
@@ -208,6 +216,9 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 		}
 		if answers != nil {
 			results[i].Price = answers[i].Cost.Price
+		}
+		if !isRetryable(results[i]) {
+			results[i].Quote = c.quoteOf(row)
 		}
 	}
 	return results, err
