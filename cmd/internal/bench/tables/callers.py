@@ -21,8 +21,8 @@ SCORE = "/cerberus.score.v1.ScoreService/Score"
 TRANSIENT = {0, 502, 503, 504}
 RETRY_SECONDS = 0.5
 
-# The text of a refusal that overload may cause.
-BUSY = "--queue-timeout"
+# The texts of the refusals that overload may cause.
+BUSY = ("--queue-timeout", "the server is at its limit")
 
 log = logging.getLogger(__name__)
 _serials = itertools.count(1)
@@ -53,13 +53,14 @@ class Call:
 
         Raise ValueError for a wrong answer, a second answer, or an error that no outage explains.
         """
-        request = {"model": self.model.name, "rows": [self.model.rows[i] for i in self.rows]}
+        rows = ",".join(self.model.json_rows[i] for i in self.rows)
+        request = f'{{"model":{json.dumps(self.model.name)},"rows":[{rows}]}}'
         headers = {"Authorization": f"Bearer {API_KEY}", "Content-Type": "application/json"}
         if self.keyed:
             headers["Idempotency-Key"] = self.key
 
-        status, text = server.request(SCORE, json.dumps(request).encode(), headers, timeout)
-        if status == 429 and BUSY in text:
+        status, text = server.request(SCORE, request.encode(), headers, timeout)
+        if status == 429 and any(phrase in text for phrase in BUSY):
             self.refused_after = time.monotonic() - self.started
             return False
         if status in TRANSIENT:

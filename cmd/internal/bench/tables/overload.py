@@ -5,6 +5,7 @@ Linux and the packages that measure.py needs. Without --mbit, the machine must b
 """
 
 import argparse
+import os
 import random
 import signal
 import statistics
@@ -109,8 +110,10 @@ class Bench:
             end = start + RAMP + seconds
             with ThreadPoolExecutor(1) as pool:
                 rate = factor * capacity
+                own_time = time.process_time()
                 heavy = pool.submit(burst, server, self.new_call, rate, RAMP + seconds, TIMEOUT)
                 time.sleep(RAMP + seconds)
+                own_time = time.process_time() - own_time
                 light = burst(server, self.new_call, LIGHT * capacity, 12, TIMEOUT)
                 calls = heavy.result()
 
@@ -122,6 +125,8 @@ class Bench:
         refusals = [call.refused_after for call in calls if call.refused_after is not None]
         answered = [call.seconds for call in calls if call.answers]
 
+        own_share = own_time / (RAMP + seconds) / len(os.sched_getaffinity(0))
+
         # A call has recovered if it is answered within the queue timeout of a usual one.
         usual = min(call.seconds for call in light)
         troubled = [call.started for call in light if not call.seconds < usual + 2]
@@ -131,6 +136,7 @@ class Bench:
             "median latency": f"{statistics.median(answered or [0]):.1f} s",
             "refusals within 0.5 s": f"{sum(after < 0.5 for after in refusals)} of {len(refusals)}",
             "recovery": f"{max([end, *troubled]) - end:.1f} s",
+            "CPU time that the callers take": f"{own_share:.0%}",
         }
 
 

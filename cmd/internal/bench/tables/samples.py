@@ -1,5 +1,6 @@
 """Sealed models of spambase, with rows and their libraries' own probabilities."""
 
+import json
 from pathlib import Path
 from typing import Any
 
@@ -38,6 +39,8 @@ class Sample:
             pd.DataFrame(model.predict_proba(scored)).to_csv(expected, index=False)
 
         self.rows: list[dict[str, float]] = scored.to_dict("records")
+        # Callers share the CPUs with what they measure, so they encode each row only once.
+        self.json_rows = [json.dumps(row) for row in self.rows]
         self._expected: list[float] = pd.read_csv(expected)["1"].tolist()
 
     def check(self, row: int, result: dict[str, Any]) -> float:
