@@ -28,7 +28,7 @@ daemon off;
 master_process off;
 pid nginx.pid;
 error_log stderr;
-events {{}}
+events {{ worker_connections 4096; }}
 http {{
     log_format keyed '$time_iso8601 $http_idempotency_key $status $request_time '
                      '$upstream_addr $upstream_status';
