@@ -11,6 +11,32 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
+// awaitReading waits for a call's turn to have its rows read. If the server's own CPU is the limit,
+// the queue forms here, and a call that left it late would be paid for after its caller has gone.
+//
+// A call with a key keeps waiting, because its reply may be stored already.
+func (s *Server) awaitReading(ctx context.Context, c call) error {
+	if s.reading.TryAcquire(1) {
+		return nil
+	}
+
+	wait := ctx
+	timeout := s.config.QueueTimeout
+	if timeout > 0 && c.key == "" && c.count > 0 && c.count <= client.FailoverRowsMax {
+		var cancel context.CancelFunc
+		wait, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+
+	switch err := s.reading.Acquire(wait, 1); {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return errEnded(ctx)
+	}
+	return errQueueTimeout(timeout)
+}
+
 // enqueue calls [gateway.Gateway.AskShared] for the caller with the context ctx. If that ends, the
 // rows of a call without a key are no longer paid for. Those that are paid for are finished.
 //

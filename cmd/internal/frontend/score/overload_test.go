@@ -66,6 +66,20 @@ func TestQueueTimeoutRefusesOnlyUnsentCalls(t *testing.T) {
 	r.wantPaid(calls)
 }
 
+func TestQueueTimeoutCoversTheWaitForReading(t *testing.T) {
+	r := newVendor(t)
+	r.serve(gateway.Options{}, func(c *Config) { c.QueueTimeout = time.Millisecond })
+	<-r.started
+
+	must(0, r.reading.Acquire(t.Context(), readingMax))
+	r.want(429, "--queue-timeout of 1ms", scorePath, oneRow)
+
+	r.reading.Release(readingMax)
+	r.want(200, "yes", scorePath, oneRow)
+	r.drain()
+	r.wantPaid(1)
+}
+
 // hangUp sends some rows, and leaves when the member gets the first of them. It returns when the
 // server has finished the call.
 func (r *rig) hangUp(rows int, key string) {

@@ -46,8 +46,8 @@ func (in input) notices() []string {
 
 // read returns the request or the error of each of a call's rows.
 func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
-	if err := s.reading.Acquire(ctx, 1); err != nil {
-		return nil, errEnded(ctx)
+	if err := s.awaitReading(ctx, c); err != nil {
+		return nil, err
 	}
 	defer s.reading.Release(1)
 	in, err := c.table()

@@ -23,6 +23,8 @@ type call struct {
 	model *model
 	// table returns the rows.
 	table func() (input, error)
+	// count is the number of rows if that is known before they are read, and otherwise 0.
+	count int
 	// key is the idempotency key, or empty.
 	key string
 	// apiKey is the caller's, to which its proofs are bound. Without it, results have no token.
@@ -48,6 +50,7 @@ func (s *Server) Score(
 		req.Rows = nil // They are large, and the call may wait long.
 		return input{rows, unknownFields(req)}, err
 	}}
+	c.count = len(req.GetRows())
 	c.header = make(http.Header)
 	if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
 		c.key = idempotencyKey(info.RequestHeader())

@@ -33,6 +33,8 @@ const (
 	bodyBytesMax, headerBytesMax = 4 << 20, 64 << 10
 	// These bound the calls in progress, and their rows and bodies.
 	callsMax, waitingRowsMax, waitingBytesMax = 1024, 4 * gateway.BatchRowsMax, 8 * bodyBytesMax
+	// readingMax bounds the calls whose rows are read at the same time.
+	readingMax = 4
 	// ioTimeout bounds the reading of a request and each write of a response.
 	ioTimeout, idleTimeout = 30 * time.Second, 10 * time.Minute
 )
@@ -92,7 +94,7 @@ type Server struct {
 func New(c Config) *Server {
 	s := &Server{
 		config: c, calls: semaphore.NewWeighted(callsMax), rows: semaphore.NewWeighted(waitingRowsMax),
-		bytes: semaphore.NewWeighted(waitingBytesMax), reading: semaphore.NewWeighted(4),
+		bytes: semaphore.NewWeighted(waitingBytesMax), reading: semaphore.NewWeighted(readingMax),
 		startup: newStartup(), refreshTimeout: refreshTimeout,
 		replies: openReplies(c), proofs: newProofs(c.Gateway.Client()),
 	}
