@@ -68,7 +68,7 @@ func TestQueueTimeoutRefusesOnlyUnsentCalls(t *testing.T) {
 
 func TestQueueTimeoutCoversTheWaitForReading(t *testing.T) {
 	r := newVendor(t)
-	r.serve(gateway.Options{}, func(c *Config) { c.QueueTimeout = time.Millisecond })
+	r.serve(gateway.Options{Budget: "1"}, func(c *Config) { c.QueueTimeout = time.Millisecond })
 	<-r.started
 
 	must(0, r.reading.Acquire(t.Context(), readingMax))
