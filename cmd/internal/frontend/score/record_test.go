@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
@@ -233,6 +234,25 @@ func TestRecordingReplicasShareReplies(t *testing.T) {
 	plain := r.replicaFor(redis, client.GarbledAlways)
 	plain.want(200, "garbled", scorePath, zeroRow, keyHeader, "old")
 	b.want(400, "without --record", scorePath, zeroRow, keyHeader, "old")
+}
+
+func TestInvalidRowsNeedNoStoredQuote(t *testing.T) {
+	t.Parallel()
+	limited := func(b *blindtest.Brain) {
+		x := about.Input{Range: about.Range{Max: new(1.0)}}
+		b.Languages = map[string]about.Text{"en": {Inputs: map[string]about.Input{"x": x}}}
+	}
+	r := newVendor(t, blindtest.WithGarbled(t, 2), certificatetest.WithCommitment(t), limited)
+	r.serveRecorded(t.TempDir())
+
+	for range 2 {
+		got := r.call(t.Context(), `{"rows":[{"x":0},{"x":2}]}`, "k")
+		r.verified(got[0].GetQuote())
+		if isAnswer(got[1]) || got[1].GetQuote() != "" {
+			t.Errorf("got %v for a row outside its range", got[1])
+		}
+	}
+	r.wantQuotes(1)
 }
 
 func TestRecordNeedsCommitment(t *testing.T) {

@@ -44,6 +44,7 @@ func TestVerdicts(t *testing.T) {
 	t.Run("tolerance", func(t *testing.T) { checkTolerance(t, v, cert, 0, 63) })
 	t.Run("record", func(t *testing.T) { checkRecord(t, v, cert) })
 	t.Run("parties", func(t *testing.T) { c.checkParties(t, v, cert) })
+	t.Run("member", func(t *testing.T) { checkBuyersMember(t, v, cert) })
 	t.Run("outputs", c.checkEveryOutput)
 	t.Run("thresholds", func(t *testing.T) {
 		slowtest.Only(t)
@@ -138,6 +139,29 @@ func checkRecord(t *testing.T, v *vendor, cert *client.Certificate) {
 		t.Errorf("with a false quote, got %+v", r)
 	}
 	wantError(t, got.Err(), "refutes the signed answers to 1 of")
+
+	// Once it is gone, they do stand in for it. Only an excerpt prevents that.
+	must(0, os.Remove(wrong))
+	if err := judge(dir).Err(); err != nil {
+		t.Errorf("without the false quote, got %v", err)
+	}
+}
+
+// checkBuyersMember plays a buyer that runs a member, and so can sign any answer. The verdict must
+// not clear it.
+func checkBuyersMember(t *testing.T, v *vendor, cert *client.Certificate) {
+	t.Helper()
+	v.Shift(0, 40*sixteenthUnits)
+	q := v.quote(t, 0)
+	v.Shift(0, -40*sixteenthUnits)
+	v.Sign(q, v.Members[1])
+
+	got := must(audit.JudgeQuotes(t.Context(), cert, write(t.TempDir(), "a.quote", q)))
+	text := strings.Join(got.Lines(), "\n")
+	if got.Err() == nil || !strings.Contains(text, "unless it runs all of those signers") ||
+		!slices.Equal(got.Rows[0].Quote.Signers, []abi.Address{v.Members[1].Address()}) {
+		t.Errorf("got %s", text)
+	}
 }
 
 // checkParties compares an honest quote with the certificates of others.

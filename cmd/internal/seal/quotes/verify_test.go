@@ -2,9 +2,11 @@ package quotes_test
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,6 +70,14 @@ func TestForgedQuotes(t *testing.T) {
 		"second":        {func(q *client.Quote) { v.Sign(q, v.Members[0], outsider) }, unsigned},
 		"own seal":      {func(q *client.Quote) { stranger.Sign(q, stranger.Members...) }, otherSeal},
 		"other version": {func(q *client.Quote) { otherVersion.Sign(q, v.Members...) }, otherSeal},
+		"edited seal": {func(q *client.Quote) {
+			own, vendors := stranger.Author.Address(), v.Author.Address()
+			text := strings.Replace(stranger.Seal(), fmt.Sprintf("%x", own[:]),
+				fmt.Sprintf("%x", vendors[:]), 1)
+			question := v.Face.Hide(q.Keys, q.Seed).Question()
+			value := quotetest.Sign(outsider, abi.SumDigest([]byte(text)), question, q.Answer)
+			q.Signatures = []quote.Signature{{Seal: text, Value: value}}
+		}, "signature"},
 		"own author": {func(q *client.Quote) {
 			q.Author = stranger.Author.Address()
 			stranger.Sign(q, stranger.Members...)
