@@ -20,6 +20,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/quote"
 )
 
+// anyAuthor warns of a quote that its holder could have signed under a seal of its own.
+const anyAuthor = "Anybody can make a seal: compare the author, or require one with --author."
+
 // A verifiedQuote is the result of "verify" for a quote.
 type verifiedQuote struct {
 	Brain   string        `json:"brain"`
@@ -52,8 +55,8 @@ func (f *verifyFlags) runQuote(c *cobra.Command, args []string, data []byte) err
 	if f.author != "" && (cli.AuthorFlag{Address: &author}).Set(f.author) != nil {
 		return usage.Errorf("--author %.80q is not an address", f.author)
 	}
-	if f.voters != nil || f.checkpoints != nil {
-		return usage.Errorf("--voters and --checkpoint apply to a receipt, but this is a quote")
+	if f.voters != nil || f.checkpoints != nil || f.explain {
+		return usage.Errorf("--voters, --checkpoint and --explain do not apply to a quote")
 	}
 
 	q, err := client.ParseQuote(data)
@@ -72,13 +75,15 @@ func (f *verifyFlags) runQuote(c *cobra.Command, args []string, data []byte) err
 			return err
 		}
 		if f.JSON {
+			if author.IsZero() {
+				fmt.Fprintln(f.Err, "warning:", anyAuthor)
+			}
 			return f.PrintJSON(v)
 		}
 
 		lines := v.lines()
 		if author.IsZero() {
-			lines = append(lines,
-				"Anybody can make a seal: compare the author, or require one with --author.")
+			lines = append(lines, anyAuthor)
 		}
 		for i, line := range lines {
 			lines[i] = display.Plain(line)

@@ -54,8 +54,8 @@ func (f *challenger) runQuotes(ctx context.Context, conn *cli.Conn, ref, path st
 
 	name, _, _ := strings.Cut(ref, "@")
 	for _, other := range population.OtherVersions {
-		fmt.Fprintf(f.Err, "warning: the quotes of another version need a request of their own: %s@%s\n",
-			display.Plain(name), other)
+		fmt.Fprintf(f.Err, "warning: the quotes of another version need a request of their own: %s@%s "+
+			"--author %s\n", display.Plain(name), other.Module, other.Author)
 	}
 
 	return f.write(ctx, conn, m, r, requests, func() error {

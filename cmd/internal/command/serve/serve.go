@@ -64,6 +64,10 @@ func New(env *cli.Env) *cobra.Command {
 			"  cerberus serve ./risk.offer --budget 100 --max-price 0.01",
 		Args: cobra.RangeArgs(1, servedMax),
 		RunE: func(c *cobra.Command, names []string) error {
+			if c.Flags().Changed("record") && f.record == "" {
+				return usage.Errorf("--record needs a directory")
+			}
+
 			f.config.Names = names
 			if err := f.readOffer(env, c); err != nil {
 				return err

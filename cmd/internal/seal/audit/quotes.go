@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"slices"
@@ -121,14 +122,25 @@ func quoteRow(recorded quote.Result, compared *client.QuoteComparison) Row {
 		r.Certified[n.Name] = n.Value
 	}
 	if p := certified.Precision; p != nil {
-		r.Tolerance = p.Numbers
+		r.Tolerance = maps.Clone(p.Numbers)
 		r.NearTie = p.Label == client.LabelOpen
+	}
+	if r.Match {
+		maps.DeleteFunc(r.Tolerance, r.refutesTolerance)
 	}
 	if certified.Reasons != nil {
 		r.RecordedReasons = append([]string{}, recorded.Reasons...)
 		r.CertifiedReasons = append([]string{}, certified.Reasons.Main...)
 	}
 	return r
+}
+
+// refutesTolerance reports whether a number of a matching quote exceeds its tolerance. That follows
+// from the module's decode, which the author can make look smoother than it is.
+func (r Row) refutesTolerance(name string, tolerance float64) bool {
+	const roundingMargin = 1.01
+	recorded, ok := r.Recorded[name]
+	return ok && math.Abs(recorded-r.Certified[name]) > roundingMargin*tolerance
 }
 
 // quoteDifference describes both results of a quote that does not match, and its worst output.

@@ -28,7 +28,7 @@ func (v *Verdict) Lines() []string {
 	var numbers []int
 	for _, r := range v.Rows {
 		numbers = append(numbers, r.Row)
-		if showAll || !r.Match || r.labelsDiffer() || r.reasonsDiffer() {
+		if showAll || !r.Match || r.labelsDiffer() || r.reasonsDiffer() || r.unbounded() != nil {
 			lines = append(lines, fmt.Sprintf("  row %-5d %s", r.Row, r.text()))
 			lines = append(lines, r.Quote.lines()...)
 		}
@@ -73,20 +73,17 @@ func (v *Verdict) scopeLines() []string {
 // toleranceText returns the tolerance of each number in its own unit. A quote's number can match
 // without having one, and must not look exact then.
 func (v *Verdict) toleranceText() string {
-	unbounded := make(map[string]bool)
+	recorded := make(map[string]float64)
 	for _, r := range v.Rows {
-		for name := range r.Recorded {
-			_, bounded := r.Tolerance[name]
-			unbounded[name] = unbounded[name] || !bounded
-		}
+		maps.Copy(recorded, r.Recorded)
 	}
 
 	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(unbounded)) {
-		if unbounded[name] {
-			parts = append(parts, fmt.Sprintf("unknown for %q", name))
+	for _, name := range slices.Sorted(maps.Keys(recorded)) {
+		if tolerance, bounded := v.Tolerances[name]; bounded {
+			parts = append(parts, fmt.Sprintf("at most %.2g for %q", tolerance, name))
 		} else {
-			parts = append(parts, fmt.Sprintf("at most %.2g for %q", v.Tolerances[name], name))
+			parts = append(parts, fmt.Sprintf("unknown for %q", name))
 		}
 	}
 	return cmp.Or(strings.Join(parts, ", "), "unknown, since no number was compared")
@@ -98,7 +95,7 @@ func (v *Verdict) conclusion() string {
 		return "This proves the committed model's scores for these rows, not the encrypted run."
 	case v.refuted() > 0:
 		return "The author, or all signers of such a quote, are at fault. The requester alone cannot " +
-			"cause this."
+			"cause this, unless it runs all of those signers."
 	}
 	return "The times, applicants and completeness of the quotes rest on the requester's word."
 }

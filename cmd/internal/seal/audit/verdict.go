@@ -26,7 +26,8 @@ type Verdict struct {
 	// Matches counts the rows that match. Tolerance is the largest of any compared number.
 	Matches   int     `json:"matches"`
 	Tolerance float64 `json:"tolerance"`
-	// Tolerances has the largest tolerance of each number, in that number's unit.
+	// Tolerances has the largest tolerance of each number, in that number's unit. It lacks the numbers
+	// that have none in some row.
 	Tolerances map[string]float64 `json:"tolerances"`
 	// Unnoticed is the share of wrong rows that a sample of this size misses once in 20 times. It is
 	// set if all rows of a sample match.
@@ -64,6 +65,16 @@ type Row struct {
 	Undecided bool `json:"undecided,omitempty"`
 	// Quote is nil unless the recorded answer is a quote.
 	Quote *Evidence `json:"quote,omitempty"`
+}
+
+// unbounded returns the recorded numbers that have no tolerance, in any order.
+func (r Row) unbounded() (names []string) {
+	for name := range r.Recorded {
+		if _, bounded := r.Tolerance[name]; !bounded {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // Judge compares a certificate with the challenged table, or with its [Excerpt].
@@ -119,6 +130,11 @@ func (v *Verdict) summarize() {
 		for name, tolerance := range row.Tolerance {
 			v.Tolerance = max(v.Tolerance, tolerance)
 			v.Tolerances[name] = max(v.Tolerances[name], tolerance)
+		}
+	}
+	for _, row := range v.Rows {
+		for _, name := range row.unbounded() {
+			delete(v.Tolerances, name)
 		}
 	}
 

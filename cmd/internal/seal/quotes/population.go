@@ -30,14 +30,19 @@ type Counts struct {
 // Unscored returns the number of damaged and refused quotes.
 func (c Counts) Unscored() int { return c.Damaged + c.Refused }
 
-// A Population has the quotes of one version, from which a sample is drawn.
-type Population struct {
-	Counts
-
+// A Version is a module of an author.
+type Version struct {
 	Author abi.Address
 	Module abi.Digest
-	// OtherVersions are the other modules that were served under the same name.
-	OtherVersions []abi.Digest
+}
+
+// A Population has the quotes of one version, from which a sample is drawn.
+type Population struct {
+	Version
+	Counts
+
+	// OtherVersions were served under the same name.
+	OtherVersions []Version
 
 	// files are those of the scored quotes.
 	files []string
@@ -49,18 +54,14 @@ type Population struct {
 // Scan returns the quotes of a version in a record or a file. ref is NAME or NAME@DIGEST, and the
 // author may be zero. Of several such versions, it takes the one with the newest quote.
 func Scan(ctx context.Context, path, ref string, author abi.Address) (*Population, error) {
-	type version struct {
-		author abi.Address
-		module abi.Digest
-	}
 	name, pin, pinned := strings.Cut(ref, "@")
 
 	var all []*Population
-	byVersion := make(map[version]*Population)
+	byVersion := make(map[Version]*Population)
 	err := Walk(ctx, path, func(file string, q *client.Quote) error {
-		v := version{q.Author, q.Module}
+		v := Version{q.Author, q.Module}
 		if byVersion[v] == nil {
-			byVersion[v] = &Population{Author: q.Author, Module: q.Module}
+			byVersion[v] = &Population{Version: v}
 			all = append(all, byVersion[v])
 		}
 		byVersion[v].add(file, q, name)
@@ -84,7 +85,7 @@ func Scan(ctx context.Context, path, ref string, author abi.Address) (*Populatio
 	for _, other := range slices.Delete(all, i, i+1) {
 		chosen.Other += other.Scored + other.Unscored()
 		if other.named {
-			chosen.OtherVersions = append(chosen.OtherVersions, other.Module)
+			chosen.OtherVersions = append(chosen.OtherVersions, other.Version)
 		}
 	}
 	return chosen, nil
