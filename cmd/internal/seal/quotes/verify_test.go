@@ -77,7 +77,7 @@ func TestForgedQuotes(t *testing.T) {
 			question := v.Face.Hide(q.Keys, q.Seed).Question()
 			value := quotetest.Sign(outsider, abi.SumDigest([]byte(text)), question, q.Answer)
 			q.Signatures = []quote.Signature{{Seal: text, Value: value}}
-		}, "signature"},
+		}, "not signed by its author"},
 		"own author": {func(q *client.Quote) {
 			q.Author = stranger.Author.Address()
 			stranger.Sign(q, stranger.Members...)
