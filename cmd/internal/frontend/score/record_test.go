@@ -166,20 +166,36 @@ func TestFullDiskRefusesCallsUnpaid(t *testing.T) {
 	r.wantProbe("/readyz", "ok")
 }
 
-func TestFailedWriteFailsTheRow(t *testing.T) {
-	t.Parallel()
-	r := newCommittedVendor(t)
-	dir, now := t.TempDir(), time.Now()
+// serveUnwritable starts a server whose writes fail until the returned file is removed.
+func (r *rig) serveUnwritable() (day string) {
+	dir, now := r.t.TempDir(), time.Now()
 	r.serveRecorded(dir, func(c *Config) {
 		c.Record.Now = func() time.Time { return now.Add(time.Duration(r.skipped.Load())) }
 	})
 
 	// A file takes the place of the day's directory.
-	day := filepath.Join(dir, now.UTC().Format(time.DateOnly))
+	day = filepath.Join(dir, now.UTC().Format(time.DateOnly))
 	if err := os.Remove(day); !errors.Is(err, fs.ErrNotExist) {
 		must(0, err)
 	}
 	must(0, os.WriteFile(day, nil, 0o600))
+	return day
+}
+
+func TestNoScoreWithoutItsQuote(t *testing.T) {
+	t.Parallel()
+	r := newCommittedVendor(t)
+	r.serveUnwritable()
+
+	if got := r.call(t.Context(), zeroRow, "")[0]; got.GetScores() != nil || !isRetryable(got) {
+		t.Errorf("got %v for a row without a quote", got)
+	}
+}
+
+func TestFailedWriteFailsTheRow(t *testing.T) {
+	t.Parallel()
+	r := newCommittedVendor(t)
+	day := r.serveUnwritable()
 
 	var runs atomic.Int32
 	r.beforeRun.Store(new(func() { runs.Add(1) }))
