@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
@@ -165,20 +166,36 @@ func TestFullDiskRefusesCallsUnpaid(t *testing.T) {
 	r.wantProbe("/readyz", "ok")
 }
 
-func TestFailedWriteFailsTheRow(t *testing.T) {
-	t.Parallel()
-	r := newCommittedVendor(t)
-	dir, now := t.TempDir(), time.Now()
+// serveUnwritable starts a server whose writes fail until the returned file is removed.
+func (r *rig) serveUnwritable() (day string) {
+	dir, now := r.t.TempDir(), time.Now()
 	r.serveRecorded(dir, func(c *Config) {
 		c.Record.Now = func() time.Time { return now.Add(time.Duration(r.skipped.Load())) }
 	})
 
 	// A file takes the place of the day's directory.
-	day := filepath.Join(dir, now.UTC().Format(time.DateOnly))
+	day = filepath.Join(dir, now.UTC().Format(time.DateOnly))
 	if err := os.Remove(day); !errors.Is(err, fs.ErrNotExist) {
 		must(0, err)
 	}
 	must(0, os.WriteFile(day, nil, 0o600))
+	return day
+}
+
+func TestNoScoreWithoutItsQuote(t *testing.T) {
+	t.Parallel()
+	r := newCommittedVendor(t)
+	r.serveUnwritable()
+
+	if got := r.call(t.Context(), zeroRow, "")[0]; got.GetScores() != nil || !isRetryable(got) {
+		t.Errorf("got %v for a row without a quote", got)
+	}
+}
+
+func TestFailedWriteFailsTheRow(t *testing.T) {
+	t.Parallel()
+	r := newCommittedVendor(t)
+	day := r.serveUnwritable()
 
 	var runs atomic.Int32
 	r.beforeRun.Store(new(func() { runs.Add(1) }))
@@ -233,6 +250,25 @@ func TestRecordingReplicasShareReplies(t *testing.T) {
 	plain := r.replicaFor(redis, client.GarbledAlways)
 	plain.want(200, "garbled", scorePath, zeroRow, keyHeader, "old")
 	b.want(400, "without --record", scorePath, zeroRow, keyHeader, "old")
+}
+
+func TestInvalidRowsNeedNoStoredQuote(t *testing.T) {
+	t.Parallel()
+	limited := func(b *blindtest.Brain) {
+		x := about.Input{Range: about.Range{Max: new(1.0)}}
+		b.Languages = map[string]about.Text{"en": {Inputs: map[string]about.Input{"x": x}}}
+	}
+	r := newVendor(t, blindtest.WithGarbled(t, 2), certificatetest.WithCommitment(t), limited)
+	r.serveRecorded(t.TempDir())
+
+	for range 2 {
+		got := r.call(t.Context(), `{"rows":[{"x":0},{"x":2}]}`, "k")
+		r.verified(got[0].GetQuote())
+		if isAnswer(got[1]) || got[1].GetQuote() != "" {
+			t.Errorf("got %v for a row outside its range", got[1])
+		}
+	}
+	r.wantQuotes(1)
 }
 
 func TestRecordNeedsCommitment(t *testing.T) {
