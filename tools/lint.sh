@@ -42,6 +42,9 @@ else
   export GOLANGCI_LINT_CACHE=$checkout/bin/lint-cache
 fi
 
+# With an empty cache and CI's GOGC, the linters would grow to 13 GB.
+export GOMEMLIMIT=${GOMEMLIMIT:-6GiB}
+
 # In one workspace, the packages that several modules use are analysed only once.
 export GOWORK=$PWD/bin/lint.work
 mkdir -p bin
