@@ -35,8 +35,13 @@ func invalidf(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
 }
 
-// Is reports whether data begins like a quote.
-func Is(data []byte) bool { return bytes.HasPrefix(data, []byte(formatName)) }
+// byteOrderMark is what some editors put before a text.
+const byteOrderMark = "\ufeff"
+
+// Is reports whether data begins like a quote, even one that an editor has spoilt.
+func Is(data []byte) bool {
+	return bytes.HasPrefix(bytes.TrimPrefix(data, []byte(byteOrderMark)), []byte(formatName))
+}
 
 // Header returns the part of the quote's file that precedes its answer.
 func (q *Quote) Header() ([]byte, error) {
@@ -85,16 +90,19 @@ func ReadHeader(r io.Reader) (*Quote, error) {
 
 func readHeader(r io.Reader) (_ *Quote, length int, _ error) {
 	lines := bufio.NewReader(io.LimitReader(r, int64(len(formatName+version)+headerBytesMax)))
-	first, err := lines.Peek(len(formatName + version))
+	first, err := lines.Peek(len(byteOrderMark + formatName + version))
+	begins := func(text string) bool { return bytes.HasPrefix(first, []byte(text)) }
 	switch {
 	case err != nil && !errors.Is(err, io.EOF):
 		return nil, 0, err
 	case !Is(first):
 		return nil, 0, invalidf("it is another kind of file")
-	case err == nil && string(first) != formatName+version:
+	case begins(byteOrderMark), begins(formatName + "1\r"):
+		return nil, 0, invalidf("it was saved as text, but only the original bytes are signed")
+	case err == nil && !begins(formatName+version):
 		return nil, 0, invalidf("its format needs a newer release")
 	}
-	_, _ = lines.Discard(len(first)) // Those bytes are buffered.
+	skipped, _ := lines.Discard(len(formatName + version)) // A shorter file fails below.
 
 	line, err := lines.ReadBytes('\n')
 	if errors.Is(err, io.EOF) {
@@ -105,7 +113,7 @@ func readHeader(r io.Reader) (_ *Quote, length int, _ error) {
 	}
 
 	q, err := decodeLine(line)
-	return q, len(first) + len(line), err
+	return q, skipped + len(line), err
 }
 
 // decodeLine accepts only the one encoding of each quote. With a repeated or respelled field, a

@@ -39,6 +39,8 @@ func TestParse(t *testing.T) {
 	for _, tt := range []struct{ old, new, want string }{
 		{"cerberus quote", "cerberus seal", "another kind"},
 		{"quote 1", "quote 2", "newer release"},
+		{"quote 1\n", "quote 1\r\n", "saved as text"},
+		{"cerberus quote", "\ufeffcerberus quote", "saved as text"},
 		{"}\nthe\nanswer", "}", "truncated"},
 		{`"label":"yes"`, `"label":"no","label":"yes"`, "edited"},
 		{`"label"`, `"LABEL"`, "edited"},

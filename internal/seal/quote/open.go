@@ -29,6 +29,10 @@ func (q *Quote) Open(f *garble.Face, shape *forest.Shape) (*Opening, error) {
 	if err := q.checkKeys(shape.Columns); err != nil {
 		return nil, err
 	}
+	if len(q.Answer) != f.AnswerBytes() {
+		return nil, invalidf("its answer has %d bytes instead of %d, so the file was cut or changed",
+			len(q.Answer), f.AnswerBytes())
+	}
 
 	row := f.Hide(q.Keys, q.Seed)
 	defer row.Wipe()

@@ -87,6 +87,10 @@ func reasons() []reason {
 		own(reasonRecord, "the directory of --record is full or cannot be written"),
 		{code: "seal_expired", text: "the model's seal has expired", reopens: true, remedy: tryElsewhere},
 		{
+			code: client.ProblemSigner, text: "no --signer is a member of the model's seal", reopens: true,
+			remedy: tryElsewhere,
+		},
+		{
 			code: reasonWithdrawn, text: "the model or its version is not offered", reopens: true,
 			remedy: tryElsewhere,
 			aliases: []string{

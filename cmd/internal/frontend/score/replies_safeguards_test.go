@@ -85,3 +85,12 @@ func FuzzTakeSafeguards(f *testing.F) {
 		}
 	})
 }
+
+func TestProbeNamesAMissingSigner(t *testing.T) {
+	r := newRig(t)
+
+	_, err := r.author.Open(t.Context(), "risk", client.OpenOptions{Signers: []abi.Address{{1}}})
+	if got := reasonOf(err); got.code != client.ProblemSigner || got.shared {
+		t.Errorf("%v has the reason %+v", err, got)
+	}
+}

@@ -23,6 +23,8 @@ import (
 type Signed struct {
 	// Compared counts the quotes that were compared, of which a row can have several.
 	Compared int `json:"compared"`
+	// OtherRows counts the certificate's rows that a verdict on one quote leaves out.
+	OtherRows int `json:"other_rows,omitempty"`
 	// OutputTolerance is that of the outputs, before they are decoded.
 	OutputTolerance float64 `json:"output_tolerance"`
 	// Imported is [client.CommittedModel.Imported].
@@ -69,6 +71,7 @@ func JudgeQuotes(ctx context.Context, c *client.Certificate, path string) (*Verd
 	if info, err := os.Stat(path); err == nil && !info.IsDir() {
 		v.Rows = slices.DeleteFunc(v.Rows, func(r Row) bool { return r.Quote == nil })[:1]
 		v.Sampled = false
+		v.Quotes.OtherRows = len(c.Rows) - 1
 	}
 	v.summarize()
 	return v, nil

@@ -53,6 +53,9 @@ func (v *Verdict) Lines() []string {
 func (v *Verdict) scopeLines() []string {
 	if v.Quotes != nil {
 		lines := []string{"  compared  every output of " + display.Counted(v.Quotes.Compared, "quote")}
+		if others := v.Quotes.OtherRows; others > 0 {
+			lines = append(lines, "  left out  "+display.Counted(others, "other certified row"))
+		}
 		if !v.Quotes.Imported {
 			lines = append(lines, "  note      "+notImported)
 		}

@@ -181,8 +181,8 @@ func (v *Verdict) Err() error {
 	}
 	if v.Quotes != nil {
 		return fmt.Errorf("%w: the certificate is valid, but %d of its %d rows have no quote; name the "+
-			"challenged record, or the file of one quote", client.ErrVerification, len(v.Rows)-v.Matches,
-			len(v.Rows))
+			"challenged record or its --excerpt. If quotes were erased, name the file of each other one",
+			client.ErrVerification, len(v.Rows)-v.Matches, len(v.Rows))
 	}
 	return fmt.Errorf("%w: the certificate is valid, but does not confirm %d of %d recorded "+
 		"answers; check that yours are in the table's order, with all their digits and the "+

@@ -57,6 +57,7 @@ func TestForgedQuotes(t *testing.T) {
 		"columns": {func(q *client.Quote) { q.Keys = append(q.Keys, 0) }, "2 keys"},
 		"seed":    {func(q *client.Quote) { q.Seed[0] ^= 1 }, unsigned},
 		"answer":  {func(q *client.Quote) { q.Answer[len(q.Answer)-1] ^= 1 }, unsigned},
+		"cut":     {func(q *client.Quote) { q.Answer = q.Answer[:100] }, "the file was cut"},
 		"score":   {func(q *client.Quote) { q.Result.Scores["score"] += 1e-9 }, "its result"},
 		"label":   {func(q *client.Quote) { q.Result.Label = "maybe" }, "its result"},
 		"reasons": {func(q *client.Quote) { q.Result.Reasons = []string{"Age"} }, "its result"},
