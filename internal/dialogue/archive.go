@@ -5,19 +5,19 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 var (
 	// media matches the names of attachments that cannot be a chat.
-	media = regexp.MustCompile(`\.(?i:jpe?g|png|webp|was|gif|heic|mp[34]|mov|3gp|m4a|aac|opus|ogg|` +
+	media = lazyregexp.New(`\.(?i:jpe?g|png|webp|was|gif|heic|mp[34]|mov|3gp|m4a|aac|opus|ogg|` +
 		`pdf|vcf|docx?|xlsx?|pptx?)$`)
 	// numbered matches the name that an iPhone gives to an attachment.
-	numbered = regexp.MustCompile(`^\d{8}-`)
+	numbered = lazyregexp.New(`^\d{8}-`)
 )
 
 // Unzip returns the text of the chat in an export's archive, and warnings that name the other

@@ -8,9 +8,10 @@
 package dialogue
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // A Kind says whether a message has words of its speaker.
@@ -161,11 +162,11 @@ func (d *document) isConversation(start starter) bool {
 
 var (
 	// placeholder matches the English texts that stand for an attachment, and a link.
-	placeholder = regexp.MustCompile(`^(?:<(?i:media omitted|attached: [^<>\n]+)>|` +
+	placeholder = lazyregexp.New(`^(?:<(?i:media omitted|attached: [^<>\n]+)>|` +
 		`(?:[Ll]ocation: )?https?://\S+|` +
 		`(?:image|video|video note|audio|sticker|GIF|document|Contact card) omitted)$`)
 	// notice matches the English texts that WhatsApp and Slack write under a speaker's name.
-	notice = regexp.MustCompile(`^(?:(?:This message was deleted|You deleted this message|` +
+	notice = lazyregexp.New(`^(?:(?:This message was deleted|You deleted this message|` +
 		`Missed (?:voice|video) call|Waiting for this message|null|` +
 		`<@[\w|.-]+> has (?:joined|left) the channel|(?:joined|left) #[\w-]+)\.?$|POLL:\n)`)
 )

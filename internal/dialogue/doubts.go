@@ -2,10 +2,11 @@ package dialogue
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // linesNamed is the number of lines that a warning names. It counts the others.
@@ -87,16 +88,16 @@ const monthPattern = `(?:Jan(?:uary)?|Feb(?:ruary)?|Mar(?:ch)?|Apr(?:il)?|May|Ju
 
 var (
 	// dated matches a line that begins with a date and a time.
-	dated = regexp.MustCompile(`^[\p{Cf}\[(]*(?:\pL{2,9}[.,] )?` + momentPattern)
+	dated = lazyregexp.New(`^[\p{Cf}\[(]*(?:\pL{2,9}[.,] )?` + momentPattern)
 	// nameAndDate matches a line that has only a few words, and then a date and a time.
-	nameAndDate = regexp.MustCompile(`^\p{Lu}[^\s.!?]*(?: \p{Lu}[^\s.!?]*){0,3}[\pZ—–-]+[\[(]?` +
+	nameAndDate = lazyregexp.New(`^\p{Lu}[^\s.!?]*(?: \p{Lu}[^\s.!?]*){0,3}[\pZ—–-]+[\[(]?` +
 		anyDatePattern + `.{1,6}?` + hourPattern + `\P{L}*(?:[AP]M.?)?$`)
 	// dateName matches a name that is a date: one with a year in any language, or an English one.
-	dateName = regexp.MustCompile(`^(?:\pL+[.,]? )?(?:` + anyDatePattern + `|` +
+	dateName = lazyregexp.New(`^(?:\pL+[.,]? )?(?:` + anyDatePattern + `|` +
 		`\d{1,2}[\pL\pM\pZ.,]{3,20}(?:19|20)\d\d(?: ?\pL\.?)?|` + monthPattern + ` \d{1,2}\pL{0,2}|` +
 		`\d{1,2}\.? ` + monthPattern + `)$|^` + dayNamePattern + `$`)
 	// timed matches a line that begins with a time.
-	timed = regexp.MustCompile(`^\p{Cf}*[\[(]?\d{1,2}:\d{2}\b`)
+	timed = lazyregexp.New(`^\p{Cf}*[\[(]?\d{1,2}:\d{2}\b`)
 )
 
 // checkJoined doubts each line that continues a message although resembles takes it for the start

@@ -2,14 +2,14 @@ package dialogue
 
 import (
 	"encoding/json"
-	"regexp"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // objectStart matches the start of an object, or of an array of them.
-var objectStart = regexp.MustCompile(`^\s*(?:\[\s*\{|\{\s*")`)
+var objectStart = lazyregexp.New(`^\s*(?:\[\s*\{|\{\s*")`)
 
 // IsJSON reports whether a text is JSON, perhaps a damaged one. A chat can begin with "[" too.
 func IsJSON(text string) bool {

@@ -1,9 +1,10 @@
 package dialogue
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // leadLinesMax bounds the lines before the first message of a form, as when a copy begins within
@@ -18,26 +19,26 @@ const dayPattern = `(?:(?:(?:` + dayNamePattern + `|` +
 
 // The first lines of messages. Their groups are named as the fields of a [Message].
 var (
-	captionHeading = regexp.MustCompile(`^\[(?P<speaker>.+)\] +(?P<time>\d\d?:\d\d:\d\d) *$`)
-	teamsHeading   = regexp.MustCompile(`^\[(?P<time>(?:\d{1,2}/\d{1,2} )?` + dayPattern + `)\] ` +
+	captionHeading = lazyregexp.New(`^\[(?P<speaker>.+)\] +(?P<time>\d\d?:\d\d:\d\d) *$`)
+	teamsHeading   = lazyregexp.New(`^\[(?P<time>(?:\d{1,2}/\d{1,2} )?` + dayPattern + `)\] ` +
 		`(?P<speaker>\p{Lu}[^\s:]*(?: [\p{Lu}(][^\s:]*){0,5}) *$`)
-	telegramHeading = regexp.MustCompile(`^(?P<speaker>\S.{0,79}), \[(?P<time>[^\[\]]{6,20}` +
+	telegramHeading = lazyregexp.New(`^(?P<speaker>\S.{0,79}), \[(?P<time>[^\[\]]{6,20}` +
 		clockPattern + `)\]:? *$`)
-	discordHeading = regexp.MustCompile(`^(?P<speaker>\S.{0,79}) — (?P<time>` + dayPattern + `) *$`)
-	ircMessage     = regexp.MustCompile(`^(?:\[?(?P<time>` + clockPattern + `)\]?\s+)?` +
+	discordHeading = lazyregexp.New(`^(?P<speaker>\S.{0,79}) — (?P<time>` + dayPattern + `) *$`)
+	ircMessage     = lazyregexp.New(`^(?:\[?(?P<time>` + clockPattern + `)\]?\s+)?` +
 		`<[ @+%~&]?(?P<speaker>[\w\[\]|^-]{1,32})>\s(?P<text>.*)$`)
-	lineMessage = regexp.MustCompile(`^(?P<time>\pL{0,2}` + clockPattern + `)\t` +
+	lineMessage = lazyregexp.New(`^(?P<time>\pL{0,2}` + clockPattern + `)\t` +
 		`(?P<speaker>[^\t]{0,80})\t(?P<text>.*)$`)
 )
 
 var (
 	// ircEvent matches an action or a notice of IRC.
-	ircEvent = regexp.MustCompile(`^(?:\[?(?P<time>` + clockPattern + `)\]?\s+)?` +
+	ircEvent = lazyregexp.New(`^(?:\[?(?P<time>` + clockPattern + `)\]?\s+)?` +
 		`(?P<text>(?:\*+|-!-|-->|<--|-{2,3}|={3})\s.*)$`)
 	// lineEvent matches the date that LINE puts above each day.
-	lineEvent = regexp.MustCompile(`^(?P<text>(?:\pL+, )?` + datePattern + `(?: ?\(?\pL+\)?)?)$`)
+	lineEvent = lazyregexp.New(`^(?P<text>(?:\pL+, )?` + datePattern + `(?: ?\(?\pL+\)?)?)$`)
 	// lineAttachment matches what LINE writes for an attachment, such as "[Sticker]".
-	lineAttachment = regexp.MustCompile(`^\[[\pL ]{1,20}\]$`)
+	lineAttachment = lazyregexp.New(`^\[[\pL ]{1,20}\]$`)
 )
 
 // A form is the way in which one program begins its messages.
@@ -128,7 +129,7 @@ func (d *document) hasForm(f form) bool {
 }
 
 // match returns the message that a pattern finds in a line. One without a speaker is a notice.
-func match(pattern *regexp.Regexp, line string) (Message, int) {
+func match(pattern *lazyregexp.Regexp, line string) (Message, int) {
 	groups := pattern.FindStringSubmatch(line)
 	if groups == nil {
 		return Message{}, 0
@@ -148,7 +149,7 @@ func match(pattern *regexp.Regexp, line string) (Message, int) {
 }
 
 // either returns the starter for lines that match one of the patterns.
-func either(patterns ...*regexp.Regexp) starter {
+func either(patterns ...*lazyregexp.Regexp) starter {
 	return func(lines []string) (Message, int) {
 		for _, pattern := range patterns {
 			if m, n := match(pattern, lines[0]); n > 0 {
@@ -160,7 +161,7 @@ func either(patterns ...*regexp.Regexp) starter {
 }
 
 // above returns the starter for a line with a name and a time, above the text of its message.
-func above(heading *regexp.Regexp) starter {
+func above(heading *lazyregexp.Regexp) starter {
 	return func(lines []string) (Message, int) {
 		if !strings.Contains(lines[0], ":") || !slices.ContainsFunc(lines[1:min(len(lines), 3)], filled) {
 			return Message{}, 0

@@ -1,9 +1,10 @@
 package dialogue
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // slackTimePattern is the time of a message, or its age.
@@ -12,22 +13,22 @@ const slackTimePattern = `(?P<time>` + dayPattern +
 
 var (
 	// slackHeading matches the line with a name and a time that Slack puts above a message.
-	slackHeading = regexp.MustCompile(`^(?P<speaker>[^\s:][^:\t]{0,59}?)(?: ?:[\w+-]+:)?` +
+	slackHeading = lazyregexp.New(`^(?P<speaker>[^\s:][^:\t]{0,59}?)(?: ?:[\w+-]+:)?` +
 		`(?:\pZ\pZ+|\t| \[)\[?` + slackTimePattern + `\]? *$`)
 	// slackTime matches the time below a name, which is indented, after a status or a badge.
-	slackTime = regexp.MustCompile(`^(?::[\w+-]+:|APP)?[\pZ\t]+` + slackTimePattern + `\pZ*$`)
+	slackTime = lazyregexp.New(`^(?::[\w+-]+:|APP)?[\pZ\t]+` + slackTimePattern + `\pZ*$`)
 	// slackFlushTime matches that line without its indentation.
-	slackFlushTime = regexp.MustCompile(`^` + slackTimePattern + `\pZ*$`)
+	slackFlushTime = lazyregexp.New(`^` + slackTimePattern + `\pZ*$`)
 	// slackBadge matches a status or a badge on a line between the name and the time.
-	slackBadge = regexp.MustCompile(`^(?::[\w+-]+:|APP|WORKFLOW)\pZ*$`)
+	slackBadge = lazyregexp.New(`^(?::[\w+-]+:|APP|WORKFLOW)\pZ*$`)
 	// slackSequel matches the time above a further message of the same speaker.
-	slackSequel = regexp.MustCompile(`^\[?(` + clockPattern + `)\]?\pZ*$`)
+	slackSequel = lazyregexp.New(`^\[?(` + clockPattern + `)\]?\pZ*$`)
 	// properName matches a name that no one would take for a message.
-	properName = regexp.MustCompile(`^\p{Lu}[\pL'’-]*(?: \p{Lu}[\pL'’-]*){0,3}\pZ*$`)
+	properName = lazyregexp.New(`^\p{Lu}[\pL'’-]*(?: \p{Lu}[\pL'’-]*){0,3}\pZ*$`)
 
 	// slackFooter matches the last lines of a message if they are Slack's: reactions with their
 	// counts, the link to a thread, the name of a picture, or the divider of the next day.
-	slackFooter = regexp.MustCompile(`(?:\n+(?:(?::[\w+-]+:)+\pZ*\n\d{1,4}|` +
+	slackFooter = lazyregexp.New(`(?:\n+(?:(?::[\w+-]+:)+\pZ*\n\d{1,4}|` +
 		`\d+ repl(?:y|ies)(?:Last reply.*)?|Last reply .*|.{0,30}View thread|\(edited\)|` +
 		`(?:image|Screenshot[^\n]*)\.(?:png|jpe?g)|Today|Yesterday|New|` +
 		`\pL+day, \pL+ \d{1,2}(?:st|nd|rd|th)(?:, \d{4})?)\pZ*)+$`)
@@ -39,12 +40,12 @@ const anyTimePattern = `(?:< ?)?[\pL\pN][\pL\pM\pN.,:/'’-]*(?:\pZ[\pL\pM\pN.,:
 var (
 	// slackAnyTime matches a line that could be the time below a name. Its groups are the
 	// indentation and the time.
-	slackAnyTime = regexp.MustCompile(`^((?::[\w+-]+:|APP)?[\pZ\t]+)?(` + anyTimePattern + `)\pZ*$`)
+	slackAnyTime = lazyregexp.New(`^((?::[\w+-]+:|APP)?[\pZ\t]+)?(` + anyTimePattern + `)\pZ*$`)
 	// slackAnyHeading matches a line that could be a name and a time, which are its groups.
-	slackAnyHeading = regexp.MustCompile(`^(\S.*?)(?:\pZ\pZ+|\t)\[?(` + anyTimePattern + `)\]?\pZ*$`)
+	slackAnyHeading = lazyregexp.New(`^(\S.*?)(?:\pZ\pZ+|\t)\[?(` + anyTimePattern + `)\]?\pZ*$`)
 	// unlikeName matches the end of a sentence, of a list's title or of a line of code. A short word
 	// with a full stop may be an initial.
-	unlikeName = regexp.MustCompile(`(?:[!?,;{(\[]|\pL{4}\.|^[^:]*:)\pZ*$|=|^(?:[-•*]|\d+\.) `)
+	unlikeName = lazyregexp.New(`(?:[!?,;{(\[]|\pL{4}\.|^[^:]*:)\pZ*$|=|^(?:[-•*]|\d+\.) `)
 )
 
 // startSlack returns a message without a speaker if it has the speaker of the previous one.

@@ -2,29 +2,30 @@ package dialogue
 
 import (
 	"html"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 const cueTimePattern = `(?:\d+:)?\d{1,2}:\d{1,2}[.,]\d{1,3}`
 
 var (
 	// cueTiming matches the line with the start and the end of a cue.
-	cueTiming = regexp.MustCompile(`^(` + cueTimePattern + `)\s*-->\s*` + cueTimePattern)
+	cueTiming = lazyregexp.New(`^(` + cueTimePattern + `)\s*-->\s*` + cueTimePattern)
 	// cueVoice matches a line that names its speaker in a tag of WebVTT.
-	cueVoice = regexp.MustCompile(`^(?:- ?)?<v(?:\.[^\s>]+)?\s+(?P<speaker>[^>]+)>(?P<text>.*)$`)
+	cueVoice = lazyregexp.New(`^(?:- ?)?<v(?:\.[^\s>]+)?\s+(?P<speaker>[^>]+)>(?P<text>.*)$`)
 	// cueName matches a line that names its speaker before a colon.
-	cueName = regexp.MustCompile(`^(?:- ?|>> ?)?(?P<speaker>[^\s:][^:]{0,79}):(?:\s(?P<text>.*))?$`)
+	cueName = lazyregexp.New(`^(?:- ?|>> ?)?(?P<speaker>[^\s:][^:]{0,79}):(?:\s(?P<text>.*))?$`)
 	// cueChange matches a speaker anywhere in a line: in a tag, or else after a dash.
-	cueChange = regexp.MustCompile(`<v(?:\.[^\s>]+)?\s+([^>]+)>|\s(?:-|>>) ?([^\s:][^:]{0,79}):\s`)
+	cueChange = lazyregexp.New(`<v(?:\.[^\s>]+)?\s+([^>]+)>|\s(?:-|>>) ?([^\s:][^:]{0,79}):\s`)
 	// cueWord matches a word before a colon, other than the first of a line.
-	cueWord = regexp.MustCompile(`\s([^\s:]+):\s`)
+	cueWord = lazyregexp.New(`\s([^\s:]+):\s`)
 	// cueTag matches a tag for style or timing.
-	cueTag = regexp.MustCompile(`</?(?:[biuvc]|font|lang|ruby|rt)(?:[. ][^<>\n]*)?>|<[\d:.]+>|\{\\an\d\}`)
+	cueTag = lazyregexp.New(`</?(?:[biuvc]|font|lang|ruby|rt)(?:[. ][^<>\n]*)?>|<[\d:.]+>|\{\\an\d\}`)
 	// cueComment matches the first line of a block of WebVTT that is no cue.
-	cueComment = regexp.MustCompile(`^(?:WEBVTT|NOTE|STYLE|REGION)(?:\s|$)`)
+	cueComment = lazyregexp.New(`^(?:WEBVTT|NOTE|STYLE|REGION)(?:\s|$)`)
 )
 
 // subtitles returns the cues of WebVTT or SubRip as messages, or nil for other texts.

@@ -1,11 +1,12 @@
 package dialogue
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // nameWordsMax bounds the words of a speaker's name.
@@ -28,15 +29,15 @@ const clockPattern = `(?:` + datePattern + `,?[ T])?\d{1,2}:\d{2}(?::\d{2})?(?:\
 
 // turn matches a line that may begin a message. Its groups are a time before the name, in brackets
 // or not, the name, a time after it, the colon with its space, and the text.
-var turn = regexp.MustCompile(`^(?:\[([^\]]{1,40})\] *|\(?(` + clockPattern + `)\)? +(?:- )?)?` +
+var turn = lazyregexp.New(`^(?:\[([^\]]{1,40})\] *|\(?(` + clockPattern + `)\)? +(?:- )?)?` +
 	`([^\s:：,;|"!?<>{}\[\]](?:[^:：,;|"\t!?<>{}\[\]]|, ){0,59}?)(?: [(\[](` + clockPattern + `)[)\]])?` +
 	` ?(:\s|：|:)(.*)$`)
 
 var (
 	// remark matches what people add to their names, such as "(she/her)".
-	remark = regexp.MustCompile(`\([^()]*\)|\[[^\[\]]*\]`)
+	remark = lazyregexp.New(`\([^()]*\)|\[[^\[\]]*\]`)
 	// event matches a line with a time in brackets, which is a notice unless it has a speaker.
-	event = regexp.MustCompile(`^\[(?P<time>` + clockPattern + `)\] +(?P<text>.*)$`)
+	event = lazyregexp.New(`^\[(?P<time>` + clockPattern + `)\] +(?P<text>.*)$`)
 )
 
 // A candidate is a line that matches turn.

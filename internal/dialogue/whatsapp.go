@@ -2,12 +2,12 @@ package dialogue
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/cerberus-host/cerberus/internal/english"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // The parts of a timestamp. Their order, their separators and the word between them depend on the
@@ -45,26 +45,26 @@ const extensionPattern = `\.(?i:jpe?g|png|webp|gif|heic|mp[34]|mov|m4a|aac|opus|
 
 var (
 	// stamp matches the start of a message from an iPhone or the web, or else from Android.
-	stamp = regexp.MustCompile(`^\p{Cf}*(?:\[` + stampPattern + `\] |` + stampPattern + ` [-–] )`)
+	stamp = lazyregexp.New(`^\p{Cf}*(?:\[` + stampPattern + `\] |` + stampPattern + ` [-–] )`)
 	// wordyStamp is like stamp, and also takes the colon that old iPhones put after the time.
-	wordyStamp = regexp.MustCompile(`^\p{Cf}*(?:\[\p{Cf}*` + wordyStampPattern + `\] |` +
+	wordyStamp = lazyregexp.New(`^\p{Cf}*(?:\[\p{Cf}*` + wordyStampPattern + `\] |` +
 		wordyStampPattern + `(?: [-–]|:) )`)
 
 	// edited matches the remark after an edited message, which an iPhone marks in any language.
-	edited = regexp.MustCompile(`(?:\x{200e}<[^<>:\n]{1,80}>|<This message was edited>)$`)
+	edited = lazyregexp.New(`(?:\x{200e}<[^<>:\n]{1,80}>|<This message was edited>)$`)
 	// attached matches an iPhone's remark on an attachment: any in brackets, and the English ones.
-	attached = regexp.MustCompile(`\x{200e}(?:<[^<>\n]+>|[\w ]{1,20} omitted)$`)
+	attached = lazyregexp.New(`\x{200e}(?:<[^<>\n]+>|[\w ]{1,20} omitted)$`)
 	// bracketed matches "<Media omitted>" in any language, and the name of a document on an iPhone.
-	bracketed = regexp.MustCompile(`^(?:<[^<>\n]*\pL[^<>\n]*>|.+\.\w{2,4} •)$`)
+	bracketed = lazyregexp.New(`^(?:<[^<>\n]*\pL[^<>\n]*>|.+\.\w{2,4} •)$`)
 	// documentName matches what precedes the remark on a document.
-	documentName = regexp.MustCompile(`^.+(?:` + extensionPattern + `|\.\w{2,7} • .*)$`)
+	documentName = lazyregexp.New(`^.+(?:` + extensionPattern + `|\.\w{2,7} • .*)$`)
 	// attachedFile matches a first line such as "IMG-1.jpg (file attached)", which a caption may
 	// follow.
-	attachedFile = regexp.MustCompile(`^\x{200e}*(?:([^\n]*` + extensionPattern + `) \([^()\n]+\)|` +
+	attachedFile = lazyregexp.New(`^\x{200e}*(?:([^\n]*` + extensionPattern + `) \([^()\n]+\)|` +
 		`([^\n]*\.\w{2,7}) \(file attached\)|<Media omitted>)(?:\n|$)`)
 
 	// phoneNotice matches the English notices of an iPhone, once their mark is known to be there.
-	phoneNotice = regexp.MustCompile(`end-to-end encrypted|[Ss]ecurity code|[Dd]isappearing messages|` +
+	phoneNotice = lazyregexp.New(`end-to-end encrypted|[Ss]ecurity code|[Dd]isappearing messages|` +
 		`\bTap to \w+|(?:created|changed|deleted|reset) (?:the |this )?(?:group|subject|settings)|` +
 		`changed (?:their|his|her) phone number|joined (?:using|from) |pinned a message|now an admin|` +
 		`no longer an admin|is a contact|business account|view once|(?:added|removed) you\b|` +
@@ -139,7 +139,7 @@ func startWhatsApp(lines []string) (Message, int) {
 	return Message{}, 0
 }
 
-func matchStamp(pattern *regexp.Regexp, line string) (Message, int) {
+func matchStamp(pattern *lazyregexp.Regexp, line string) (Message, int) {
 	line = strings.ReplaceAll(line, "\u200f", "") // Arabic and Hebrew dates have these marks.
 	groups := pattern.FindStringSubmatch(line)
 	if groups == nil {

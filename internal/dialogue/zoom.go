@@ -1,25 +1,26 @@
 package dialogue
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // Each participant's Zoom words replies and reactions in its own language. The quotation is the
 // start of the other message, and can have several lines.
 var (
-	zoomReply = regexp.MustCompile(`(?s)^(?:Replying to|Antwort auf|Antworten auf|Répondre à|` +
+	zoomReply = lazyregexp.New(`(?s)^(?:Replying to|Antwort auf|Antworten auf|Répondre à|` +
 		`Respondiendo a|Antwoord verzenden naar|正在回复)\pZ*["“„«]` +
 		`(?:.*?["”“»][\pZ\t]*(?:\n|$)|.*?(?:\.\.\.|…)["”“»])`)
-	zoomReaction = regexp.MustCompile(`(?s)^(?:(?:Reacted to|Heeft gereageerd op|A réagi à|` +
+	zoomReaction = lazyregexp.New(`(?s)^(?:(?:Reacted to|Heeft gereageerd op|A réagi à|` +
 		`Se ha reaccionado a)\pZ.*\pZ(?:with|met|avec|con)\pZ"?` + emojiPattern +
 		`"?|Hat auf .* mit ` + emojiPattern + ` reagiert|已使用` + emojiPattern + `回应.*|` +
 		`Removed an? "?` + emojiPattern + `"? (?:reaction )?from .*|(?:add|remove) ` + emojiPattern + `)$`)
 	// shortened matches a first line with a quotation that ends in an ellipsis.
-	shortened = regexp.MustCompile(`^[^\n"“„«「]{0,40}["“„«「][^\n]{10,40}(?:\.\.\.|…)\pZ?["”“»」]`)
+	shortened = lazyregexp.New(`^[^\n"“„«「]{0,40}["“„«「][^\n]{10,40}(?:\.\.\.|…)\pZ?["”“»」]`)
 	// quoting matches a first line with a quotation between a few words, and has these three groups.
-	quoting = regexp.MustCompile(`^([^\n"“„«「]{0,40})["“„«「]([^\n]{1,60})["”“»」]([^\n]{0,40})(?:\n|$)`)
+	quoting = lazyregexp.New(`^([^\n"“„«「]{0,40})["“„«「]([^\n]{1,60})["”“»」]([^\n]{0,40})(?:\n|$)`)
 )
 
 // emojiPattern is one emoji, which can be newer than Go's tables.

@@ -1,9 +1,10 @@
 package dialogue
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // addressBytesMax bounds an address, and so the number of its readings.
@@ -15,26 +16,26 @@ const everyonePattern = `(?:Everyone|(?:All|Hosts and) [Pp]anelists(?: and [Aa]t
 
 var (
 	// zoomRecorded matches a message in the chat of a recording.
-	zoomRecorded = regexp.MustCompile(`^(?P<time>\d\d:\d\d:\d\d)\t *(?P<speaker>[^\t]{1,120}?) ?:` +
+	zoomRecorded = lazyregexp.New(`^(?P<time>\d\d:\d\d:\d\d)\t *(?P<speaker>[^\t]{1,120}?) ?:` +
 		`(?:\t(?P<text>.*))?$`)
 	// zoomSaved matches a line of a saved chat. Its text is the address, a colon and the message.
-	zoomSaved = regexp.MustCompile(`^(?P<time>` + clockPattern + `)\s+(?P<text>\S.*)$`)
+	zoomSaved = lazyregexp.New(`^(?P<time>` + clockPattern + `)\s+(?P<text>\S.*)$`)
 	// zoomCopied matches a header that is copied from Zoom's window, with the address as its text.
-	zoomCopied = regexp.MustCompile(`^(?P<text>\S.*?)(?:\pZ?:\pZ+|:?\pZ)\pZ*(?P<time>` + clockPattern +
+	zoomCopied = lazyregexp.New(`^(?P<text>\S.*?)(?:\pZ?:\pZ+|:?\pZ)\pZ*(?P<time>` + clockPattern +
 		`)\pZ*$`)
 	// zoomCopiedEnd matches the ends of such a header that a sentence would not have.
-	zoomCopiedEnd = regexp.MustCompile(`(?::\pZ|(?:` + everyonePattern + `|\)):?)\pZ+` + clockPattern +
+	zoomCopiedEnd = lazyregexp.New(`(?::\pZ|(?:` + everyonePattern + `|\)):?)\pZ+` + clockPattern +
 		`\pZ*$`)
 
 	// addressEnd matches a colon that may end an address.
-	addressEnd = regexp.MustCompile(`\pZ*:(?:\s|$)`)
+	addressEnd = lazyregexp.New(`\pZ*:(?:\s|$)`)
 	// addressStart matches the word for "From".
-	addressStart = regexp.MustCompile(`^(From|Von|De|Da|Van|从) +`)
-	everyone     = regexp.MustCompile(`^` + everyonePattern + `$`)
+	addressStart = lazyregexp.New(`^(From|Von|De|Da|Van|从) +`)
+	everyone     = lazyregexp.New(`^` + everyonePattern + `$`)
 	// privately matches the remark after the recipient of a direct message, in any language.
-	privately = regexp.MustCompile(` *\([^()]*\)$`)
+	privately = lazyregexp.New(` *\([^()]*\)$`)
 	// direct matches that remark in English, where it cannot be one on a name.
-	direct = regexp.MustCompile(`(?i)\((?:privately|direct message)\)$`)
+	direct = lazyregexp.New(`(?i)\((?:privately|direct message)\)$`)
 )
 
 // toWords returns the words for "to" in the language of a word for "From", which Chinese may omit.

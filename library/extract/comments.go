@@ -1,21 +1,22 @@
 package extract
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // commentStart matches the start of a comment in Markdown: that of Obsidian, HTML, MDX, Hugo or
 // Liquid. It also matches backticks and escapes, after which a comment's marks are literal.
-var commentStart = regexp.MustCompile(
+var commentStart = lazyregexp.New(
 	"%%|<!--|\\{\\{-? ?/\\*|\\{ */\\*|\\{%-? *comment *-?%\\}|`+|\\\\.")
 
 // commentEnds matches the end of each kind of comment.
 var (
-	privateEnd = regexp.MustCompile(`%%`)
-	htmlEnd    = regexp.MustCompile(`-->`)
-	scriptEnd  = regexp.MustCompile(`\*/ *-?\}+`)
-	liquidEnd  = regexp.MustCompile(`\{%-? *endcomment *-?%\}`)
+	privateEnd = lazyregexp.New(`%%`)
+	htmlEnd    = lazyregexp.New(`-->`)
+	scriptEnd  = lazyregexp.New(`\*/ *-?\}+`)
+	liquidEnd  = lazyregexp.New(`\{%-? *endcomment *-?%\}`)
 )
 
 // uncomment returns a line without comments. A comment may consume the lines that follow.
@@ -49,7 +50,7 @@ func (m *markdown) uncomment(line string) string {
 }
 
 // commentEnd returns the pattern that ends a comment, or nil if the mark begins none.
-func (m *markdown) commentEnd(mark string) *regexp.Regexp {
+func (m *markdown) commentEnd(mark string) *lazyregexp.Regexp {
 	switch {
 	case mark == "%%" && !m.keepPrivate:
 		return privateEnd
@@ -65,7 +66,7 @@ func (m *markdown) commentEnd(mark string) *regexp.Regexp {
 
 // skipComment returns the text after a comment's end. A comment without an end runs to the end of
 // the document if it begins a line, and is otherwise no comment.
-func (m *markdown) skipComment(rest string, end *regexp.Regexp, beginsLine bool) (string, bool) {
+func (m *markdown) skipComment(rest string, end *lazyregexp.Regexp, beginsLine bool) (string, bool) {
 	for next := m.at; !m.unclosed[end]; next++ {
 		if at := end.FindStringIndex(rest); at != nil {
 			m.at = next

@@ -1,11 +1,12 @@
 package extract
 
 import (
-	"regexp"
 	"strings"
 
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // selectorsMax bounds the selectors that are remembered from a page's style elements.
@@ -21,9 +22,9 @@ const (
 )
 
 var (
-	styleTag = regexp.MustCompile(`(?i)<style`)
+	styleTag = lazyregexp.New(`(?i)<style`)
 	// simpleSelector matches a tag, a class or an id, or a tag with one of the latter.
-	simpleSelector = regexp.MustCompile(`^([A-Za-z][\w-]*)?([.#][\pL\pN_-]+)?$`)
+	simpleSelector = lazyregexp.New(`^([A-Za-z][\w-]*)?([.#][\pL\pN_-]+)?$`)
 )
 
 // style is the effect of CSS declarations on an element's text.

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/git-pkgs/gitignore"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // rulesBytesMax bounds a .gitignore file.
@@ -175,7 +175,7 @@ func (f *filter) checkTyped(typed string, isDir bool) error {
 }
 
 // draftFile matches a name that begins with the word DRAFT, or has "(draft)" or "[draft]".
-var draftFile = regexp.MustCompile(`^DRAFT(?:\PL|$)|(?i:\(draft\)|\[draft\])`)
+var draftFile = lazyregexp.New(`^DRAFT(?:\PL|$)|(?i:\(draft\)|\[draft\])`)
 
 // isDraftName reports whether its name marks a file or directory as a draft.
 func isDraftName(name string, isDir bool) bool {

@@ -1,8 +1,9 @@
 package extract
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // metadata is the part of a document's front matter that matters to a library.
@@ -13,9 +14,9 @@ type metadata struct {
 
 var (
 	// fieldLine matches a key and its value in YAML, TOML or JSON.
-	fieldLine = regexp.MustCompile(`^([ \t]*)["']?([\pL\pN_$][\pL\pN_. -]*?)["']?[ \t]*[:=](.*)$`)
+	fieldLine = lazyregexp.New(`^([ \t]*)["']?([\pL\pN_$][\pL\pN_. -]*?)["']?[ \t]*[:=](.*)$`)
 	// fieldStart matches the first line of front matter: a field, a comment or a TOML table.
-	fieldStart = regexp.MustCompile(`^\s*(?:["']?[\pL\pN_$][\pL\pN_. -]*["']?[ \t]*[:=]|#|\[|---)`)
+	fieldStart = lazyregexp.New(`^\s*(?:["']?[\pL\pN_$][\pL\pN_. -]*["']?[ \t]*[:=]|#|\[|---)`)
 )
 
 // frontMatter separates a text from the YAML, TOML or JSON fields at its beginning.

@@ -2,21 +2,22 @@ package extract
 
 import (
 	"html"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // reach is how far ahead the end of a piece of code or of an address is looked for.
 const reach = 500
 
 var (
-	tagStart         = regexp.MustCompile(`^</?([A-Za-z][\w.]*)?(?:\s|/?>|$)`)
-	expression       = regexp.MustCompile(`\{(?:[^{}]|\{[^{}]*\})*\}`)
-	quoted           = regexp.MustCompile(`^\{ *["']([^"'{}]*)["'] *\}`)
-	wiki             = regexp.MustCompile(`^!?\[\[(?:[^\[\]|\n]*\|)?(\pL[^\[\]\n]*|\d[^\[\],\n]*)\]\]`)
-	captionAttribute = regexp.MustCompile(
+	tagStart         = lazyregexp.New(`^</?([A-Za-z][\w.]*)?(?:\s|/?>|$)`)
+	expression       = lazyregexp.New(`\{(?:[^{}]|\{[^{}]*\})*\}`)
+	quoted           = lazyregexp.New(`^\{ *["']([^"'{}]*)["'] *\}`)
+	wiki             = lazyregexp.New(`^!?\[\[(?:[^\[\]|\n]*\|)?(\pL[^\[\]\n]*|\d[^\[\],\n]*)\]\]`)
+	captionAttribute = lazyregexp.New(
 		`\s(?:title|label|content|caption|description|summary|text)=(?:"([^"]*)"|'([^']*)')`)
 )
 

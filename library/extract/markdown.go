@@ -3,8 +3,9 @@ package extract
 import (
 	"fmt"
 	"html"
-	"regexp"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // linesMax bounds the lines of a document in a markup language.
@@ -29,7 +30,7 @@ type markdown struct {
 	// private counts the private comments that were left out.
 	private int
 	// unclosed records the ends of comments that do not occur in the remaining lines.
-	unclosed map[*regexp.Regexp]bool
+	unclosed map[*lazyregexp.Regexp]bool
 }
 
 // read reads Markdown by way of HTML, which it may contain. It knows only the syntax that
@@ -47,7 +48,7 @@ func (m *markdown) read(in *input) (*document, error) {
 	if m.lines, err = splitLines(text); err != nil {
 		return nil, err
 	}
-	m.keepPrivate, m.unclosed = in.options.All, map[*regexp.Regexp]bool{}
+	m.keepPrivate, m.unclosed = in.options.All, map[*lazyregexp.Regexp]bool{}
 	m.flush("<p>")
 	for m.at < len(m.lines) {
 		if m.line(); m.page.Len() > 2*FileBytesMax {
@@ -67,21 +68,21 @@ func splitLines(text string) ([]string, error) {
 }
 
 var (
-	fenceLine = regexp.MustCompile("^[ \t]*(?:(?:[-*+]|\\d+[.)])[ \t]+)?(?:(```+)[^`]*$|(~~~+))")
-	headLine  = regexp.MustCompile(
+	fenceLine = lazyregexp.New("^[ \t]*(?:(?:[-*+]|\\d+[.)])[ \t]+)?(?:(```+)[^`]*$|(~~~+))")
+	headLine  = lazyregexp.New(
 		`^ {0,3}(#{1,6})(?:[ \t]+(.*?))?(?:[ \t]+#+|[ \t]*\{#[^}]*\})?[ \t]*$`)
-	underLine = regexp.MustCompile(`^ {0,3}(?:=+|-+)[ \t]*$`)
-	ruleLine  = regexp.MustCompile(`^[-|:*_ \t]*$`)
-	itemLine  = regexp.MustCompile(`^[ \t]*(?:[-*+]|(\d{1,9}[.)]))[ \t]+(.*)$`)
-	quoteLine = regexp.MustCompile(`^(?: {0,3}>)+ ?`)
-	linkLine  = regexp.MustCompile(`^ {0,3}\[[^\]^][^\]]*\]:[ \t]*\S+`)
+	underLine = lazyregexp.New(`^ {0,3}(?:=+|-+)[ \t]*$`)
+	ruleLine  = lazyregexp.New(`^[-|:*_ \t]*$`)
+	itemLine  = lazyregexp.New(`^[ \t]*(?:[-*+]|(\d{1,9}[.)]))[ \t]+(.*)$`)
+	quoteLine = lazyregexp.New(`^(?: {0,3}>)+ ?`)
+	linkLine  = lazyregexp.New(`^ {0,3}\[[^\]^][^\]]*\]:[ \t]*\S+`)
 	// delimiterLine is the line below a table's header.
-	delimiterLine = regexp.MustCompile(`^[ \t>]*\|?(?:[ \t]*:?-+:?[ \t]*\|)+(?:[ \t]*:?-+:?)?[ \t]*$`)
+	delimiterLine = lazyregexp.New(`^[ \t>]*\|?(?:[ \t]*:?-+:?[ \t]*\|)+(?:[ \t]*:?-+:?)?[ \t]*$`)
 	// contentsItem is an entry in a table of contents.
-	contentsItem = regexp.MustCompile(`^\[[^\]]*\]\(#[^)]*\)[ \t]*$`)
+	contentsItem = lazyregexp.New(`^\[[^\]]*\]\(#[^)]*\)[ \t]*$`)
 	// noteLine opens a note in Docusaurus, MkDocs or on GitHub.
-	noteLine   = regexp.MustCompile(`^[ \t]*(?::::+ *|(?:!!!|\?\?\?\+?) +|\[!)(\w+)[\]\[]?(.*?)\]?$`)
-	moduleLine = regexp.MustCompile(`^(?:import|export)[ {]`)
+	noteLine   = lazyregexp.New(`^[ \t]*(?::::+ *|(?:!!!|\?\?\?\+?) +|\[!)(\w+)[\]\[]?(.*?)\]?$`)
+	moduleLine = lazyregexp.New(`^(?:import|export)[ {]`)
 )
 
 // line reads one line, or all lines of code, a table or a comment.

@@ -3,23 +3,24 @@ package extract
 import (
 	"fmt"
 	"html"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // rstDepthMax bounds the nesting of blocks in reStructuredText.
 const rstDepthMax = 16
 
 var (
-	rstItem      = regexp.MustCompile(`^(?:[-*+•]|(\(?(?:\d{1,9}|#|[a-z])[.)]))(?: +|$)`)
-	rstField     = regexp.MustCompile("^:([^:`]+):(?: +|$)")
-	rstDirective = regexp.MustCompile(`^\.\. +([\w:.+-]+?) ?::(?: +(.*))?$`)
-	rstFootnote  = regexp.MustCompile(`^\.\. +(\[[^\]]+\]) *`)
-	rstReplace   = regexp.MustCompile(`^ *\.\. +\|([^|]+)\| +(replace|unicode):: +(.*)$`)
-	rstGrid      = regexp.MustCompile(`^\+(?:[-=]+\+)+$`)
-	rstSimple    = regexp.MustCompile(`^=+(?: +=+)+$`)
+	rstItem      = lazyregexp.New(`^(?:[-*+•]|(\(?(?:\d{1,9}|#|[a-z])[.)]))(?: +|$)`)
+	rstField     = lazyregexp.New("^:([^:`]+):(?: +|$)")
+	rstDirective = lazyregexp.New(`^\.\. +([\w:.+-]+?) ?::(?: +(.*))?$`)
+	rstFootnote  = lazyregexp.New(`^\.\. +(\[[^\]]+\]) *`)
+	rstReplace   = lazyregexp.New(`^ *\.\. +\|([^|]+)\| +(replace|unicode):: +(.*)$`)
+	rstGrid      = lazyregexp.New(`^\+(?:[-=]+\+)+$`)
+	rstSimple    = lazyregexp.New(`^=+(?: +=+)+$`)
 )
 
 // rst converts reStructuredText, with the common directives of Sphinx, to HTML. It includes no

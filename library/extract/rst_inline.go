@@ -2,16 +2,17 @@ package extract
 
 import (
 	"html"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // rstMarkup matches inline markup. Its groups are: literal text; a role and its text; strong text;
 // emphasised text; a substitution; the name in a reference; and an escaped character.
-var rstMarkup = regexp.MustCompile("(?s)``(\\S.*?)``" +
+var rstMarkup = lazyregexp.New("(?s)``(\\S.*?)``" +
 	"|(?::([\\w:.+-]+):|_)?`([^`\\s][^`]*)`(?:__?|:su[pb]:)?" +
 	`|\*\*([^*\s][^*]*)\*\*|\*([^*\s][^*]*)\*|\|([^|\s][^|]*)\|_{0,2}` +
 	`|(\[[#*\w]+\]|[\pL\pN][\pL\pN.-]*)__?|\\(.)`)

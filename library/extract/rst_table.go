@@ -2,16 +2,17 @@ package extract
 
 import (
 	"encoding/csv"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/width"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // rstRule matches a line of a simple table that ends its header or joins columns.
-var rstRule = regexp.MustCompile(`^[-=]{2,}(?: +[-=]+)*$`)
+var rstRule = lazyregexp.New(`^[-=]{2,}(?: +[-=]+)*$`)
 
 // rstRow holds the lines of each cell of a row.
 type rstRow [][]string

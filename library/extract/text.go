@@ -2,20 +2,20 @@ package extract
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // shortTitleMax is the length up to which any first line of a plain text can be its title.
 const shortTitleMax = 100
 
 // colours are what a terminal takes for colours and the like.
-var colours = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
+var colours = lazyregexp.New("\x1b\\[[0-9;?]*[A-Za-z]")
 
 // charsetDeclaration matches the encoding that an HTML or XML file declares.
-var charsetDeclaration = regexp.MustCompile(
+var charsetDeclaration = lazyregexp.New(
 	`(?i)<(?:meta\s[^>]*charset|\?xml\s[^>]*encoding)\s*=\s*["']?([\w:.-]+)`)
 
 // declaredCharset returns the legacy encoding that a page declares, or "".

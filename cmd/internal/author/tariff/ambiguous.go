@@ -3,12 +3,12 @@ package tariff
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // Some bins are numbers in a known notation, but have a second reading. A misread bin usually
@@ -18,12 +18,12 @@ import (
 
 var (
 	// listed matches codes and bands of codes with commas or spaces between them.
-	listed = regexp.MustCompile(`^\d+(?:-\d+|\+)?(?:[, ]\d+(?:-\d+|\+)?)+$`)
+	listed = lazyregexp.New(`^\d+(?:-\d+|\+)?(?:[, ]\d+(?:-\d+|\+)?)+$`)
 	// grouped matches a number with a mark between thousands.
-	grouped = regexp.MustCompile(`\d[, ]\d{3}(?:\D|$)`)
+	grouped = lazyregexp.New(`\d[, ]\d{3}(?:\D|$)`)
 	// sentinel matches the usual codes for an unknown number.
-	sentinel = regexp.MustCompile(`^-(?:1|9+[0-8]?)$`)
-	postcode = regexp.MustCompile(`^0\d+-\d+$`)
+	sentinel = lazyregexp.New(`^-(?:1|9+[0-8]?)$`)
+	postcode = lazyregexp.New(`^0\d+-\d+$`)
 )
 
 // checkNumbers refuses or reports the first of a variable's members that has two readings.

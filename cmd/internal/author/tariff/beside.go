@@ -2,18 +2,18 @@ package tariff
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // A column without a role usually describes the bins, as counts and comments do. But it may also
 // belong to a side table, whose values the model would lack.
 
 // figure matches a number with its currency or its percent sign.
-var figure = regexp.MustCompile(`^[-+−]?` + currency + amount + ` ?[%\p{Sc}]?$`)
+var figure = lazyregexp.New(`^[-+−]?` + currency + amount + ` ?[%\p{Sc}]?$`)
 
 func isFigure(c ingest.Cell) bool { return figure.MatchString(c.Text) }
 

@@ -1,12 +1,12 @@
 package tariff
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // A binKind is the meaning of a bin.
@@ -70,16 +70,16 @@ const (
 )
 
 var (
-	bracketed = regexp.MustCompile(`^([\[(\]])\s*(.*?)\s*([\])\[])$`)
-	chained   = regexp.MustCompile(`^(` + numeral + `)\s*` + less + `\s*` + aVariable +
+	bracketed = lazyregexp.New(`^([\[(\]])\s*(.*?)\s*([\])\[])$`)
+	chained   = lazyregexp.New(`^(` + numeral + `)\s*` + less + `\s*` + aVariable +
 		`?\s*(?:-?` + less + `\s*(` + numeral + `))?$`)
-	oneSided = regexp.MustCompile(`^` + aVariable + `?\s*(<=|≤|<|>=|≥|>)\s*(` + numeral + `)$`)
-	dashed   = regexp.MustCompile(`^(` + numeral + `)\s*(?:-|–|—|to|\.\.\.?)\s*(<)?\s*(` + numeral + `)$`)
-	andAbove = regexp.MustCompile(`^(` + numeral + `)\s*\+$`)
-	single   = regexp.MustCompile(`^` + numeral + `$`)
-	quoted   = regexp.MustCompile(`'([^']*)'|"([^"]*)"`)
+	oneSided = lazyregexp.New(`^` + aVariable + `?\s*(<=|≤|<|>=|≥|>)\s*(` + numeral + `)$`)
+	dashed   = lazyregexp.New(`^(` + numeral + `)\s*(?:-|–|—|to|\.\.\.?)\s*(<)?\s*(` + numeral + `)$`)
+	andAbove = lazyregexp.New(`^(` + numeral + `)\s*\+$`)
+	single   = lazyregexp.New(`^` + numeral + `$`)
+	quoted   = lazyregexp.New(`'([^']*)'|"([^"]*)"`)
 	// A spreadsheet turns 1-5 into one of these, depending on its locale.
-	dated = regexp.MustCompile(`(?i)^(\d{1,2}[-. ]+` + month + `|` + month + `[-. ]+\d{2}|` +
+	dated = lazyregexp.New(`(?i)^(\d{1,2}[-. ]+` + month + `|` + month + `[-. ]+\d{2}|` +
 		`\d{4}-\d\d-\d\d|\d{1,2}[./]\d{1,2}[./]\d{4})$`)
 )
 

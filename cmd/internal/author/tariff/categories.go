@@ -2,7 +2,6 @@ package tariff
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,6 +9,7 @@ import (
 	"golang.org/x/text/width"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // A text that is no band in a known notation is a category. If its author meant a band, the module
@@ -39,7 +39,7 @@ const (
 
 var (
 	// bandForms matches the texts that can hardly be anything but bands.
-	bandForms = regexp.MustCompile(strings.Join([]string{
+	bandForms = lazyregexp.New(strings.Join([]string{
 		`[<>≤≥≦≧⩽⩾].*\d|\d.*[<>≤≥≦≧⩽⩾]`,
 		`^[\[\](){⟨] ?` + quantity + `(?:\PL.*)?[\[\])}⟩]$`,
 		`^(?:` + dash + `|[+=]) ?` + quantity + `$`,
@@ -53,20 +53,20 @@ var (
 	}, "|"))
 
 	// span matches two numbers with a sign or a word for "to", after any other words.
-	span = regexp.MustCompile(`^(.*?[ .\[\](])??` + quantity + ` ?(?:` + dash +
+	span = lazyregexp.New(`^(.*?[ .\[\](])??` + quantity + ` ?(?:` + dash +
 		`|(?i:to|through|thru|bis|à)) ?` + quantity + `(?:[ \[\])]\D*)?$`)
 	// pair matches two numbers with any sign or short word between them, except the x of 4x4.
-	pair = regexp.MustCompile(`^(\D*[ .\[\](])?` + currency + amount +
+	pair = lazyregexp.New(`^(\D*[ .\[\](])?` + currency + amount +
 		`(?: ?[^\pL\d.,× ]{1,2} ?| | (?:[^\PLxX]{1,2}|tot|till?|até) )` + amount + `\D*$`)
 	// joined matches the middle of a pair that has a dash or a word for "to".
-	joined = regexp.MustCompile(`\d(?: ?` + dash + ` ?| (?i:[aà]|a[lu]|do|до|tot?|till?|até) )\d`)
+	joined = lazyregexp.New(`\d(?: ?` + dash + ` ?| (?i:[aà]|a[lu]|do|до|tot?|till?|até) )\d`)
 	// productName matches a name such as 9-3 Aero.
-	productName = regexp.MustCompile(`^\d+-\d+ \pL`)
+	productName = lazyregexp.New(`^\d+-\d+ \pL`)
 	// A list of codes or an abbreviated number may also be the name of a category.
-	codeForms = regexp.MustCompile(`^\d+(?: ?(?:[/|&+: ]|or|and) ?\d+)+$`)
-	shortened = regexp.MustCompile(`^\d+(?:\.\d+)?(?:[kKmM]|bn)$`)
+	codeForms = lazyregexp.New(`^\d+(?: ?(?:[/|&+: ]|or|and) ?\d+)+$`)
+	shortened = lazyregexp.New(`^\d+(?:\.\d+)?(?:[kKmM]|bn)$`)
 	// Beside "else", a number that stands alone is suspect in any text.
-	numbered = regexp.MustCompile(`(^|[^\pL\d_])\d+($|[^\pL\d_])`)
+	numbered = lazyregexp.New(`(^|[^\pL\d_])\d+($|[^\pL\d_])`)
 )
 
 // plainly returns a text with narrow characters and single spaces, as the patterns expect it.
@@ -77,7 +77,7 @@ func plainly(text string) string {
 
 // ascendingEnds returns the numbers that span or pair finds in a text, if they could be the ends of
 // a band. named reports that words precede them.
-func ascendingEnds(pattern *regexp.Regexp, text string) (low, high float64, named, ok bool) {
+func ascendingEnds(pattern *lazyregexp.Regexp, text string) (low, high float64, named, ok bool) {
 	match := pattern.FindStringSubmatch(text)
 	if match == nil {
 		return 0, 0, false, false

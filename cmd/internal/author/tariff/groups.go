@@ -3,9 +3,10 @@ package tariff
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 // A text such as BE/NL, A-C or SW* is one category. If its author meant several, "else" takes their
@@ -19,15 +20,15 @@ const namedStep = `(?:(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|mon|tu
 	`sun)\pL*\.?|(?:A{1,3}|B{1,3}|C{1,3})[+-]?)`
 
 var (
-	separators = regexp.MustCompile(`(?i) ?(?:[/|\\,;、]| or ) ?`)
+	separators = lazyregexp.New(`(?i) ?(?:[/|\\,;、]| or ) ?`)
 	// conjunctions are common in names, so they suggest a list only between codes.
-	conjunctions = regexp.MustCompile(`(?i) ?(?:[&+・]| and ) ?`)
-	shortCodes   = regexp.MustCompile(`^` + letterCode + `(?:(?: ?[&+] ?| and )` + letterCode +
+	conjunctions = lazyregexp.New(`(?i) ?(?:[&+・]| and ) ?`)
+	shortCodes   = lazyregexp.New(`^` + letterCode + `(?:(?: ?[&+] ?| and )` + letterCode +
 		`)+$|^\p{Lu}(?: \p{Lu})+$|^\p{Lu}{2}(?: \p{Lu}{2})+$`)
-	codeRange = regexp.MustCompile(`^` + letterCode + `(?: ?` + dash + ` ?| to )` + letterCode + `$`)
-	stepRange = regexp.MustCompile(`^` + namedStep + `(?: ?` + dash + ` ?| to )` + namedStep + `$`)
-	wholeCode = regexp.MustCompile(`^` + letterCode + `(?:\.\d+)?$`)
-	wildcard  = regexp.MustCompile(`^([^*]*)\*+$|^(\p{Lu}[\p{Lu}\d]{0,3})[?%]+$`)
+	codeRange = lazyregexp.New(`^` + letterCode + `(?: ?` + dash + ` ?| to )` + letterCode + `$`)
+	stepRange = lazyregexp.New(`^` + namedStep + `(?: ?` + dash + ` ?| to )` + namedStep + `$`)
+	wholeCode = lazyregexp.New(`^` + letterCode + `(?:\.\d+)?$`)
+	wildcard  = lazyregexp.New(`^([^*]*)\*+$|^(\p{Lu}[\p{Lu}\d]{0,3})[?%]+$`)
 )
 
 // A group is the reading of a category's name as several categories.

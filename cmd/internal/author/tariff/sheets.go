@@ -2,11 +2,11 @@ package tariff
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/lazyregexp"
 )
 
 func isKnown(column string) bool { return roleOf(column) != "" }
@@ -145,7 +145,7 @@ func (b *builder) reportSheets(file *ingest.File, read []string, all []ingest.Ou
 }
 
 // year matches a year after a word, as in a title.
-var year = regexp.MustCompile(`\pL 20[1-3]\d\b`)
+var year = lazyregexp.New(`\pL 20[1-3]\d\b`)
 
 // isProse reports whether a file's sheet has no digits except in dates and years.
 func isProse(file *ingest.File) bool {
