@@ -68,8 +68,7 @@ func (e *emitter) drop() {
 		if x.kind != editCharge {
 			continue
 		}
-		s := &e.stretches[x.arg]
-		if e.price(x.arg) == 0 && (!s.looks || s.prepaid) {
+		if e.price(x.arg) == 0 && !e.stretches[x.arg].looks {
 			x.kind = editNone
 		}
 	}
