@@ -27,9 +27,10 @@ type admittedFacts struct {
 // admit checks a module file, or reads what an earlier check of it gave; kept tells which.
 func (r *Runtime) admit(file []byte) (m *admit.Module, kept bool, err error) {
 	if r.config.CacheDir != "" {
-		place := admittedDir(r.config.CacheDir, file, admit.Rules())
+		digest := abi.SumDigest(file)
+		place := admittedDir(r.config.CacheDir, digest, admit.Rules())
 		if place.intact() {
-			if m := place.admitted(file); m != nil {
+			if m := place.admitted(file, digest); m != nil {
 				return m, true, nil
 			}
 		}
@@ -41,11 +42,11 @@ func (r *Runtime) admit(file []byte) (m *admit.Module, kept bool, err error) {
 // keep writes what the check of a module gave beside the compiled code, under the same kind of
 // seal: the next process loads both in less time than the check takes. A directory that cannot be
 // used costs time alone.
-func (r *Runtime) keep(file []byte, m *admit.Module) {
+func (r *Runtime) keep(m *admit.Module) {
 	if r.config.CacheDir == "" {
 		return
 	}
-	place := admittedDir(r.config.CacheDir, file, admit.Rules())
+	place := admittedDir(r.config.CacheDir, m.Digest, admit.Rules())
 	place.discard()
 	stage, err := newStage(r.config.CacheDir)
 	if err != nil {
@@ -58,15 +59,15 @@ func (r *Runtime) keep(file []byte, m *admit.Module) {
 }
 
 // admittedDir names the directory after the file, the rules of the check and the form of the code.
-func admittedDir(root string, file []byte, rules string) cacheDir {
-	digest, costs := abi.SumDigest(file), meter.CostDigest()
+func admittedDir(root string, digest abi.Digest, rules string) cacheDir {
+	costs := meter.CostDigest()
 	key := abi.LabelledDigest("cerberus/admitted/v1", digest[:], []byte(rules),
 		[]byte(admit.Rewriting), costs[:])
-	return cacheDir(filepath.Join(root, key.String()[len("sha256:"):]))
+	return dirOf(root, key)
 }
 
 // admitted reads a module back; nil if it cannot be read.
-func (d cacheDir) admitted(file []byte) *admit.Module {
+func (d cacheDir) admitted(file []byte, digest abi.Digest) *admit.Module {
 	code, err := os.ReadFile(filepath.Join(string(d), admittedCodeName))
 	if err != nil {
 		return nil
@@ -84,7 +85,7 @@ func (d cacheDir) admitted(file []byte) *admit.Module {
 		return nil
 	}
 	return &admit.Module{
-		Digest: abi.SumDigest(file), Manifest: manifest, Code: code, Initializes: f.Initializes,
+		Digest: digest, Manifest: manifest, Code: code, Initializes: f.Initializes,
 		Globals: f.Globals, Restorable: f.Restorable, Facts: f.Facts,
 	}
 }

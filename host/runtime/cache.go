@@ -24,6 +24,8 @@ type compiledCache struct {
 	entries map[abi.Digest]*entry
 	bytes   int64
 	uses    uint64 // stamps entries in order of use
+	// expired is the value of uses at the latest call of expire.
+	expired uint64
 	closed  bool
 }
 
@@ -154,10 +156,33 @@ func (c *compiledCache) release(e *entry) {
 		if oldest == nil {
 			return
 		}
-		delete(c.entries, oldest.digest)
-		c.bytes -= oldest.program.bytes
-		_ = c.drop(context.Background(), oldest.program)
+		c.evict(oldest)
 	}
+}
+
+// expire drops the unpinned programs that have not been acquired since its previous call.
+func (c *compiledCache) expire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for e := c.oldest(); e != nil && e.used <= c.expired; e = c.oldest() {
+		c.evict(e)
+	}
+	c.expired = c.uses
+}
+
+// evict drops the program of an unpinned entry. c.mu must be held.
+func (c *compiledCache) evict(e *entry) {
+	delete(c.entries, e.digest)
+	c.bytes -= e.program.bytes
+	_ = c.drop(context.Background(), e.program)
+}
+
+// size returns the bytes of all programs.
+func (c *compiledCache) size() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.bytes
 }
 
 // oldest returns the unpinned entry that was used the longest ago, nil if there is none.

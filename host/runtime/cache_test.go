@@ -40,8 +40,20 @@ func TestCloseLeavesProgramsInUse(t *testing.T) {
 
 // TestOtherRulesCheckAgain: what one check admitted is nothing to a program with other rules.
 func TestOtherRulesCheckAgain(t *testing.T) {
-	file := []byte("module")
+	file := abi.SumDigest([]byte("module"))
 	if admittedDir("", file, "old") == admittedDir("", file, "new") {
 		t.Error("results of old rules are used")
 	}
+}
+
+// Codes returns the number of compiled codes in memory that programs use.
+func (r *Runtime) Codes() int {
+	r.cache.mu.Lock()
+	defer r.cache.mu.Unlock()
+
+	codes := make(map[*code]bool)
+	for _, e := range r.cache.entries {
+		codes[e.program.code] = true
+	}
+	return max(len(codes), len(r.codes.codes))
 }

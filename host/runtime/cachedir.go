@@ -1,7 +1,9 @@
 package runtime
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,8 +11,6 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/host/admit"
-	"github.com/cerberus-host/cerberus/host/admit/meter"
 )
 
 // cacheDir is the directory of one module's compiled code. The runtime guards its files
@@ -52,12 +52,8 @@ func secureDir(path string) error {
 	return nil
 }
 
-// moduleDir names the directory of native code after the code that is compiled, so modules with the
-// same code share it. The runtime adds its own version and the CPU.
-func moduleDir(root string, m *admit.Module) cacheDir {
-	costs := meter.CostDigest()
-	key := abi.LabelledDigest("cerberus/compiled/v3", m.Code,
-		[]byte(admit.Rewriting), costs[:], []byte(abi.Version))
+// dirOf returns the directory with a key.
+func dirOf(root string, key abi.Digest) cacheDir {
 	return cacheDir(filepath.Join(root, key.String()[len("sha256:"):]))
 }
 
@@ -155,12 +151,9 @@ func (d cacheDir) sum() (string, error) {
 		if err != nil || entry.IsDir() || path == sealName {
 			return err
 		}
-		content, err := readPlain(files, path)
-		if err != nil {
-			return err
-		}
-		parts = append(parts, []byte(path), content)
-		return nil
+		digest, err := sumPlain(files, path)
+		parts = append(parts, []byte(path), digest)
+		return err
 	})
 	if err != nil {
 		return "", fmt.Errorf("read compiled code: %w", err)
@@ -168,5 +161,23 @@ func (d cacheDir) sum() (string, error) {
 	if len(parts) == 0 {
 		return "", fmt.Errorf("read compiled code: %w", fs.ErrNotExist)
 	}
-	return abi.LabelledDigest("cerberus/compiled-files/v1", parts...).String(), nil
+	return abi.LabelledDigest("cerberus/compiled-files/v2", parts...).String(), nil
+}
+
+// sumPlain is [readPlain] for the SHA-256 of a file. Reading it in parts saves faulting in as much
+// fresh memory, which takes longer than hashing.
+func sumPlain(files fs.FS, name string) ([]byte, error) {
+	if err := checkPlain(files, name); err != nil {
+		return nil, err
+	}
+
+	f, err := files.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+
+	h := sha256.New()
+	_, err = io.Copy(h, io.LimitReader(f, nativeBytesMax+1))
+	return h.Sum(nil), err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/experimental"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/admit"
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
 )
@@ -22,13 +23,13 @@ const compileWorkersMax = 4
 // the in-memory cache's accounts only.
 const nativeBytesFactor = 4
 
-// program is one module's compiled code. Each has a runtime of its own, so that dropping
-// the module drops all that belongs to it. Modules share native code only through its file.
+// program is one module's compiled code with its data.
 type program struct {
-	runtime  wazero.Runtime
-	compiled wazero.CompiledModule
-	cache    wazero.CompilationCache // nil without a directory
-	bytes    int64
+	*code
+
+	// bytes counts the code in full, even if it is shared, so evicting the others never takes the
+	// cache over its limit.
+	bytes int64
 	// data are the segments that were left out of the compiled code.
 	data []segment
 
@@ -40,31 +41,41 @@ type program struct {
 	snapshot atomic.Pointer[snapshot]
 }
 
-// compile makes a module's program.
+// compile makes a module's program. The cache calls it for one module at a time.
 func (r *Runtime) compile(ctx context.Context, m *admit.Module) (*program, error) {
 	bare := *m
-	code, data := splitData(m.Code)
-	bare.Code = code
-	p, err := r.compileCode(ctx, &bare)
+	var data []segment
+	bare.Code, data = splitData(m.Code)
+
+	key := codeKey(bare.Code)
+	c, err := r.codes.acquire(key, func() (*code, error) { return r.compileCode(ctx, &bare, key) })
 	if err != nil {
 		return nil, err
 	}
-	p.data, p.bytes = data, p.bytes+int64(len(m.Code)-len(code))
+
+	p := &program{
+		code: c, bytes: c.size + int64(len(m.Code)-len(bare.Code)), data: data,
+		pooled: m.Initializes && m.Restorable,
+	}
+	for _, g := range m.Globals {
+		p.globals = append(p.globals, g.Export)
+		p.pooled = p.pooled && restorable(g.Type)
+	}
 	return p, nil
 }
 
 // compileCode takes the native code from the directory of compiled code, if it is there. Otherwise
 // it compiles in a child process, if there is one, or in this process.
-func (r *Runtime) compileCode(ctx context.Context, m *admit.Module) (*program, error) {
+func (r *Runtime) compileCode(ctx context.Context, m *admit.Module, key abi.Digest) (*code, error) {
 	if r.config.Interpreter {
 		return r.compileHere(ctx, m, r.config)
 	}
 	var place cacheDir
 	if r.config.CacheDir != "" {
-		place = moduleDir(r.config.CacheDir, m)
+		place = dirOf(r.config.CacheDir, key)
 		if place.intact() {
-			if p, err := r.compileIn(loadOnly(ctx), m, place); err == nil {
-				return p, nil
+			if c, err := r.compileIn(loadOnly(ctx), m, place); err == nil {
+				return c, nil
 			}
 		}
 		place.discard()
@@ -81,19 +92,19 @@ func (r *Runtime) compileCode(ctx context.Context, m *admit.Module) (*program, e
 		return r.compileHere(ctx, m, r.config)
 	}
 	defer stage.discard()
-	p, err := r.compileIn(ctx, m, stage)
+	c, err := r.compileIn(ctx, m, stage)
 	if err != nil {
 		return r.compileHere(ctx, m, r.config)
 	}
 	stage.moveTo(place)
-	return p, nil
+	return c, nil
 }
 
 // compileApart has a child process compile, checks what it left, loads it, and moves it to
 // its place, if it has one.
 func (r *Runtime) compileApart(
 	ctx context.Context, m *admit.Module, place cacheDir,
-) (*program, error) {
+) (*code, error) {
 	stage, err := newStage(r.config.CacheDir)
 	if err != nil && r.config.CacheDir != "" {
 		stage, err = newStage("") // its disk is full, perhaps
@@ -106,7 +117,7 @@ func (r *Runtime) compileApart(
 	if err != nil {
 		return nil, err
 	}
-	code, err := r.compileChild(ctx, m, string(work))
+	file, err := r.compileChild(ctx, m, string(work))
 	if errors.Is(err, errNoCompiler) {
 		slow := r.config
 		slow.Interpreter = true
@@ -121,58 +132,50 @@ func (r *Runtime) compileApart(
 		return nil, err
 	}
 	defer checked.discard()
-	if err := checked.put(code); err != nil {
+	if err := checked.put(file); err != nil {
 		return nil, err
 	}
-	p, err := r.compileIn(loadOnly(ctx), m, checked)
+	c, err := r.compileIn(loadOnly(ctx), m, checked)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCompileCrash, err)
 	}
-	p.bytes = int64(len(code.content) + len(m.Code))
+	c.size = int64(len(file.content) + len(m.Code))
 	if place != "" {
 		checked.moveTo(place)
 	}
-	return p, nil
+	return c, nil
 }
 
 // compileIn compiles with a directory that the runtime looks into first, and writes to
 // afterwards.
 func (r *Runtime) compileIn(
 	ctx context.Context, m *admit.Module, dir cacheDir,
-) (*program, error) {
+) (*code, error) {
 	cache, err := wazero.NewCompilationCacheWithDir(string(dir))
 	if err != nil {
 		return nil, fmt.Errorf("open directory of compiled code: %w", err)
 	}
-	p, err := r.compileWith(ctx, m, r.config.wazeroConfig().WithCompilationCache(cache))
+	c, err := r.compileWith(ctx, m, r.config.wazeroConfig().WithCompilationCache(cache))
 	if err != nil {
 		_ = cache.Close(context.WithoutCancel(ctx))
 		return nil, err
 	}
-	p.cache = cache
-	return p, nil
+	c.cache = cache
+	return c, nil
 }
 
 // compileHere compiles in this process and in memory alone.
 func (r *Runtime) compileHere(
-	ctx context.Context, m *admit.Module, c Config,
-) (*program, error) {
-	return r.compileWith(ctx, m, c.wazeroConfig())
+	ctx context.Context, m *admit.Module, config Config,
+) (*code, error) {
+	return r.compileWith(ctx, m, config.wazeroConfig())
 }
 
 func (r *Runtime) compileWith(
 	ctx context.Context, m *admit.Module, config wazero.RuntimeConfig,
-) (*program, error) {
+) (*code, error) {
 	free := context.WithoutCancel(ctx)
 	rt := wazero.NewRuntimeWithConfig(free, config)
-	p := &program{
-		runtime: rt, bytes: nativeBytesFactor * int64(len(m.Code)),
-		pooled: m.Initializes && m.Restorable,
-	}
-	for _, g := range m.Globals {
-		p.globals = append(p.globals, g.Export)
-		p.pooled = p.pooled && restorable(g.Type)
-	}
 	if err := bind(free, rt, r.bindings); err != nil {
 		_ = rt.Close(free)
 		return nil, err
@@ -182,8 +185,7 @@ func (r *Runtime) compileWith(
 		_ = rt.Close(free)
 		return nil, fmt.Errorf("%w: %s: %w", ErrCompile, m.Digest.Short(), err)
 	}
-	p.compiled = compiled
-	return p, nil
+	return &code{runtime: rt, compiled: compiled, size: nativeBytesFactor * int64(len(m.Code))}, nil
 }
 
 // restorable tells whether a global of that type can be read and written as a number: vectors
@@ -210,14 +212,4 @@ func loadOnly(ctx context.Context) context.Context {
 	ctx, stop := context.WithCancel(ctx)
 	stop()
 	return ctx
-}
-
-func (p *program) close(ctx context.Context) error {
-	err := p.runtime.Close(ctx)
-	if p.cache != nil {
-		if e := p.cache.Close(ctx); err == nil {
-			err = e
-		}
-	}
-	return err
 }

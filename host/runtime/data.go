@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"bytes"
 	"errors"
 
 	"github.com/tetratelabs/wazero/api"
@@ -35,6 +36,7 @@ func splitData(code []byte) (bare []byte, data []segment) {
 }
 
 // readSegments returns the segments of a data section, or nil unless all have constant offsets.
+// They are copies, so that a cached program does not keep all of the module's code alive.
 func readSegments(r wasm.Reader) (data []segment) {
 	count, err := r.Count("data segments", 2)
 	if err != nil {
@@ -45,7 +47,7 @@ func readSegments(r wasm.Reader) (data []segment) {
 		if r.Data(&d) != nil || d.Mode != wasm.Active || d.Offset.Op != wasm.OpI32Const {
 			return nil
 		}
-		data = append(data, segment{uint32(d.Offset.Value), r.Bytes(d.Start, d.End)})
+		data = append(data, segment{uint32(d.Offset.Value), bytes.Clone(r.Bytes(d.Start, d.End))})
 	}
 	return data
 }

@@ -14,10 +14,11 @@
 // an incomplete file never causes compilation in the parent.
 //
 // Compiled code is cached in memory up to a size limit. The least recently used code is evicted
-// first, but never during a run. If a directory is configured, the code is also cached on disk,
-// from where it loads in a seventh of the compile time. It is native code: the directory must
-// belong to this process alone, and its files must never come from another machine. A module is
-// compiled without its data segments, so modules that differ only in those share one file.
+// first, but never during a run; [Runtime.Expire] evicts code that is no longer used. If a
+// directory is configured, the code is also cached on disk, from where it loads in a seventh of the
+// compile time. It is native code: the directory must belong to this process alone, and its files
+// must never come from another machine. A module is compiled without its data segments, so modules
+// that differ only in those share one file, and one copy in memory.
 //
 // # Stopping a guest
 //

@@ -77,14 +77,22 @@ func onlyEntry(files fs.FS, folder string) (fs.DirEntry, error) {
 	return entries[0], nil
 }
 
-// readPlain reads a plain file of bounded size; anything else it does not open.
-func readPlain(files fs.FS, name string) ([]byte, error) {
+// checkPlain refuses anything but a plain file of bounded size.
+func checkPlain(files fs.FS, name string) error {
 	info, err := fs.Lstat(files, name)
 	if err != nil {
-		return nil, fmt.Errorf("read compiled code: %w", err)
+		return fmt.Errorf("read compiled code: %w", err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > nativeBytesMax {
-		return nil, errNotPlain
+		return errNotPlain
+	}
+	return nil
+}
+
+// readPlain reads a plain file of bounded size; anything else it does not open.
+func readPlain(files fs.FS, name string) ([]byte, error) {
+	if err := checkPlain(files, name); err != nil {
+		return nil, err
 	}
 	content, err := fs.ReadFile(files, name)
 	if err != nil {

@@ -72,6 +72,13 @@ func (p *pool) drop(of *program) {
 	})
 }
 
+// size returns the bytes of the idle instances.
+func (p *pool) size() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.bytes
+}
+
 // close makes the pool refuse instances. Those in it are closed with their programs.
 func (p *pool) close() {
 	p.mu.Lock()

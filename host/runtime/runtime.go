@@ -91,6 +91,7 @@ type Runtime struct {
 	config   Config
 	bindings []hostcall.Binding
 	cache    *compiledCache
+	codes    codeTable
 	pool     *pool
 	closed   chan struct{} // closed by Close
 	close    func()
@@ -174,7 +175,7 @@ func (r *Runtime) Load(ctx context.Context, file []byte) (*Module, error) {
 	}
 	r.cache.release(e)
 	if !kept {
-		r.keep(file, admitted)
+		r.keep(admitted)
 	}
 	return m, nil
 }
@@ -215,10 +216,17 @@ func (r *Runtime) Close(ctx context.Context) error {
 	return r.cache.close(ctx)
 }
 
+// Expire drops the compiled code and the idle instances of the modules that have not been loaded or
+// run since its previous call. They remain usable: their next run loads the code again.
+func (r *Runtime) Expire() { r.cache.expire() }
+
+// Bytes estimates the memory of the cached code and of the idle instances.
+func (r *Runtime) Bytes() int64 { return r.cache.size() + r.pool.size() }
+
 // drop closes a program that is out of the cache.
 func (r *Runtime) drop(ctx context.Context, p *program) error {
 	r.pool.drop(p)
-	return p.close(ctx)
+	return r.codes.release(ctx, p.code)
 }
 
 // gasMaxMax keeps sums of gas far from the end of 64 bits.
