@@ -175,6 +175,9 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if err != nil {
 		return nil, err
 	}
+	ahead := c.startPreload(ctx, name, pin)
+	defer ahead.stop()
+
 	status, err := c.connectToOpen(ctx, name, opts.AcceptNew)
 	if err != nil {
 		return nil, err
@@ -218,12 +221,12 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		again: repeater{Mutex: ctxmutex.New()}, shareable: opts.Shareable,
 	}
 	if s != nil {
-		return b.openSealed(ctx, s, opts, pin != nil)
+		return b.openSealed(ctx, s, opts, pin != nil, ahead)
 	}
 	if opts.Garbled == GarbledAlways {
 		return nil, notGarbledError(b.name)
 	}
-	if err := b.load(ctx); err != nil {
+	if err := b.load(ctx, nil); err != nil {
 		return nil, err
 	}
 	if err := b.checkShareable(ctx); err != nil {
@@ -235,8 +238,9 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	return b, nil
 }
 
-// load fetches and checks the module and the model, using the cache if possible.
-func (b *Brain) load(ctx context.Context) error {
+// load fetches and checks the module and the model, using the cache if possible. ahead is nil
+// unless the Brain is sealed.
+func (b *Brain) load(ctx context.Context, ahead *preload) error {
 	module, err := b.read(ctx)
 	if err != nil {
 		return err
@@ -256,6 +260,9 @@ func (b *Brain) load(ctx context.Context) error {
 		return err
 	}
 	b.client.event(ctx, Event{Phase: "compile module"})
+	if ahead.giveTo(b) {
+		return nil
+	}
 	if err := b.loadGuest(ctx, module); err != nil {
 		return sandboxError("load module", err)
 	}

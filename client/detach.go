@@ -262,7 +262,7 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 		return nil, fmt.Errorf("%w: the node lists no version %s of Brain %s", ErrVerification, r.Module,
 			r.Brain)
 	}
-	return b, b.load(ctx)
+	return b, b.load(ctx, nil)
 }
 
 // submittedOutputs returns the outputs that may be decrypted: those that the proof vouches for, if

@@ -129,7 +129,7 @@ func (c *Client) findAny(
 
 // openSealed finishes [Client.Open] for the Brain of a seal.
 func (b *Brain) openSealed(
-	ctx context.Context, s *Seal, opts OpenOptions, pinned bool,
+	ctx context.Context, s *Seal, opts OpenOptions, pinned bool, ahead *preload,
 ) (*Brain, error) {
 	b.sealed = &sealedBrain{
 		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
@@ -160,7 +160,7 @@ func (b *Brain) openSealed(
 	// them, the key must protect nothing but the questions to this module of this author.
 	d := abi.LabelledDigest(sealedKeyLabel, []byte(b.keyName), s.Author[:], s.Subject[:])
 	b.keyName = fmt.Sprintf("%s%x", sealedPrefix, d[:20])
-	if err := b.load(ctx); err != nil {
+	if err := b.load(ctx, ahead); err != nil {
 		return nil, err
 	}
 	return b, nil
