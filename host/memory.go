@@ -4,6 +4,8 @@ import (
 	"io/fs"
 
 	"github.com/cerberus-host/cerberus/host/internal/memory"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
+	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/sysinfo"
@@ -17,6 +19,25 @@ const memoryBudgetDefault = 2 << 30
 func (o Options) sandboxBytes() (compiled, pool int64) {
 	return min(runtime.DefaultCompiledBytesMax, max(1, o.Config.MemoryBytes/10)),
 		min(runtime.DefaultPoolBytesMax, max(1, o.Config.MemoryBytes/25))
+}
+
+// watchCaches lets the governor evict from the large caches, and reports their sizes.
+func (n *Node) watchCaches(
+	reg *registry.Registry, w *worker.Worker, metrics *telemetry.Metrics,
+) error {
+	n.caches = append(n.caches, reg.Shrink, w.Shrink)
+	n.expiries = append(n.expiries, reg.Expire, w.Expire, n.sandbox.Expire)
+
+	return metrics.GaugeBy("cerberus_cache_bytes", "Memory that is charged to each cache.", "cache",
+		func() map[string]float64 {
+			plans, keys := w.Bytes()
+			return map[string]float64{
+				"plans":        float64(reg.Bytes() + plans),
+				"keys":         float64(keys),
+				"sealed_plans": float64(n.member.ProgramBytes()),
+				"sandbox":      float64(n.sandbox.Bytes()),
+			}
+		})
 }
 
 // openGovernor prepares the enforcement of the memory limit, if the options ask for it.
@@ -36,6 +57,11 @@ func (n *Node) openGovernor(metrics *telemetry.Metrics) error {
 				evicted = shrink() || evicted
 			}
 			return evicted
+		},
+		Expire: func() {
+			for _, expire := range n.expiries {
+				expire()
+			}
 		},
 	}
 	return metrics.Gauge("cerberus_memory_limit_bytes",

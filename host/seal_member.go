@@ -31,6 +31,7 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 		return err
 	}
 	n.caches = append(n.caches, n.member.Shrink)
+	n.expiries = append(n.expiries, n.member.Expire)
 	stats := n.member.Stats
 	const counted, help = "cerberus_seal_questions_total", "Counted questions to seals by use."
 	return errors.Join(

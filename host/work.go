@@ -24,7 +24,9 @@ import (
 func (n *Node) wireWork(
 	reg *registry.Registry, w *worker.Worker, records *catalog.Catalog, metrics *telemetry.Metrics,
 ) (err error) {
-	n.caches = append(n.caches, reg.Shrink, w.Shrink)
+	if err := n.watchCaches(reg, w, metrics); err != nil {
+		return err
+	}
 	n.keep = func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error) {
 		owner := t.Client
 		if t.Charge.Price > 0 {

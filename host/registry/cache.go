@@ -29,6 +29,8 @@ type cacheEntry[K comparable, V any] struct {
 	// made is closed when value or err is set; until then the entry counts no bytes.
 	made chan struct{}
 	done bool
+	// stale is set by [Cache.Expire], and cleared by each use.
+	stale bool
 }
 
 // NewCache returns an empty cache of at most maxBytes. A value that exceeds the limit by itself is
@@ -90,7 +92,9 @@ func (c *Cache[K, V]) enter(key K) (e *cacheEntry[K, V], mine bool) {
 	defer c.mu.Unlock()
 	if el, ok := c.entries[key]; ok {
 		c.order.MoveToFront(el)
-		return entryOf[K, V](el), false
+		e = entryOf[K, V](el)
+		e.stale = false
+		return e, false
 	}
 	e = &cacheEntry[K, V]{key: key, made: make(chan struct{})}
 	c.entries[key] = c.order.PushFront(e)
@@ -150,6 +154,22 @@ func (c *Cache[K, V]) Shrink() bool {
 	before := c.bytes
 	c.evict(before-before/4, c.order.Front())
 	return c.bytes < before
+}
+
+// Expire evicts the values that [Cache.Get] has not returned since the previous call of Expire,
+// except those for which keep returns true. keep may be nil, and must not use c.
+func (c *Cache[K, V]) Expire(keep func(K, V) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for key, el := range c.entries {
+		e := entryOf[K, V](el)
+		if e.stale && (keep == nil || !keep(key, e.value)) {
+			c.bytes -= e.bytes
+			c.drop(key)
+		}
+		e.stale = e.done
+	}
 }
 
 // Remove evicts the value of a key, unless it is still being computed.

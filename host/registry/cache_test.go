@@ -149,3 +149,45 @@ func TestCacheKeepsNewest(t *testing.T) {
 		t.Errorf("made %d, %d bytes", made, c.Bytes())
 	}
 }
+
+func TestCacheExpiresUnusedValues(t *testing.T) {
+	c := registry.NewCache[string, int](1000)
+	made := 0
+	get := func(key string, bytes int64) {
+		t.Helper()
+		if _, err := c.Get(t.Context(), key, value(7, bytes, &made)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expire := func(want int64) {
+		t.Helper()
+		c.Expire(func(key string, _ int) bool { return key == "kept" })
+		if got := c.Bytes(); got != want {
+			t.Fatalf("%d bytes stay, want %d", got, want)
+		}
+	}
+
+	get("unused", 1)
+	get("used", 10)
+	get("kept", 100)
+	expire(111)
+
+	get("used", 10)
+	expire(110)
+	expire(100)
+	if made != 3 {
+		t.Errorf("%d values were made, want 3", made)
+	}
+
+	// A value that is being computed has no bytes to give back yet.
+	_, err := c.Get(t.Context(), "slow", func(context.Context) (int, int64, error) {
+		expire(100)
+		expire(100)
+		return 7, 200, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	expire(300)
+	expire(100)
+}

@@ -72,10 +72,9 @@ func New(cfg Config) *Registry {
 		cfg.Versions = squeeze.Versions()
 	}
 	cfg.Versions = squeeze.WithMany(cfg.Versions)
-	deep := func(_ variantKey, v *Variant) bool { return v.Compiled.Plan.Params.Bootstraps() }
 	return &Registry{
 		cfg:       cfg,
-		cache:     NewCache[variantKey, *Variant](cfg.CompiledBytesMax).KeepNewest(deep),
+		cache:     NewCache[variantKey, *Variant](cfg.CompiledBytesMax).KeepNewest(bootstraps),
 		oversized: NewCache[madeKey, int64](madeBytesMax),
 		made:      NewCache[madeKey, abi.Digest](madeBytesMax),
 		languages: NewCache[abi.Digest, *language.Model](languageBytesMax),
@@ -85,6 +84,15 @@ func New(cfg Config) *Registry {
 
 // Shrink evicts some compiled Plans, and reports whether there were any.
 func (r *Registry) Shrink() bool { return r.cache.Shrink() }
+
+// Expire evicts the compiled Plans that have not been used since its previous call. Plans that
+// bootstrap stay, because they take too long to compile.
+func (r *Registry) Expire() { r.cache.Expire(bootstraps) }
+
+// Bytes returns the memory of the cached Plans.
+func (r *Registry) Bytes() int64 { return r.cache.Bytes() }
+
+func bootstraps(_ variantKey, v *Variant) bool { return v.Compiled.Plan.Params.Bootstraps() }
 
 // Variant is one combination of public arguments and the Program and Plan compiled for it.
 type Variant struct {

@@ -5,6 +5,9 @@
 // the runtime (compiled Wasm, mapped files, the binary), and shrinks the caches when the live heap
 // leaves the garbage collector too little room. It never fails an allocation: work that needs more
 // than the limit still runs.
+//
+// Below the limit, the Governor keeps garbage in proportion, lets unused cached values expire, and
+// returns the free memory of an idle process to the operating system.
 package memory
 
 import (
@@ -30,6 +33,8 @@ type Governor struct {
 	Exempt func() int64
 	// Shrink evicts some cached values, and reports whether there were any.
 	Shrink func() bool
+	// Expire evicts the cached values that have not been used since its previous call.
+	Expire func()
 	Log    *slog.Logger
 }
 
@@ -41,6 +46,10 @@ type usage struct {
 	mapped int64
 	// live is the part of mapped that the last garbage collection could not free.
 	live int64
+	// marked is the heap's part of live, and scanned the part of the heap that has pointers.
+	marked, scanned int64
+	// allocated counts all allocations since the start.
+	allocated int64
 }
 
 // Allowed returns the limit plus the exempt memory that is in use.
@@ -51,10 +60,18 @@ func (g Governor) Allowed() int64 { return g.Limit + min(g.Exempt(), 1<<63-1-g.L
 func (g Governor) Run(ctx context.Context) {
 	initial := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(initial)
+	pace, restore := startPacing()
+	defer restore()
+
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
+	idle := idleWatch{expire: g.Expire, release: release}
+
 	for warned := false; ; {
 		u, allowed := measure(), g.Allowed()
+		pace(u)
+		idle.tick(u)
+
 		limit, crowded := g.plan(u, allowed)
 		debug.SetMemoryLimit(min(limit, initial))
 		switch {
@@ -90,12 +107,17 @@ func measure() usage {
 		{Name: "/memory/classes/heap/free:bytes"},
 		{Name: "/memory/classes/heap/objects:bytes"},
 		{Name: "/gc/heap/live:bytes"},
+		{Name: "/gc/scan/heap:bytes"},
+		{Name: "/gc/heap/allocs:bytes"},
 	}
 	metrics.Read(samples)
 	value := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
 	total, released, free, objects, marked := value(0), value(1), value(2), value(3), value(4)
 	mapped := total - released
-	return usage{resident: resident(), mapped: mapped, live: mapped - free - objects + marked}
+	return usage{
+		resident: resident(), mapped: mapped, live: mapped - free - objects + marked, marked: marked,
+		scanned: value(5), allocated: value(6),
+	}
 }
 
 // resident returns the resident set size on Linux, and 0 elsewhere.

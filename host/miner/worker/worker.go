@@ -98,6 +98,15 @@ func (w *Worker) Shrink() bool {
 	return plans || keys
 }
 
+// Expire evicts the loaded Plans and keys that have not been used since its previous call.
+func (w *Worker) Expire() {
+	w.plans.Expire(nil)
+	w.keys.Expire(nil)
+}
+
+// Bytes returns the memory of the cached Plans and that of the cached keys.
+func (w *Worker) Bytes() (plans, keys int64) { return w.plans.Bytes(), w.keys.Bytes() }
+
 // Task describes a task to a worker.
 type Task struct {
 	Module abi.Digest

@@ -57,6 +57,13 @@ func (r *runner) trimKeys() {
 	}
 }
 
+// Expire evicts the key sets that have not been used since its previous call. A client that leaves
+// does not revoke its keys. Programs stay, so that a call that fails over finds the member ready.
+func (m *Member) Expire() { m.runner.keys.Expire(nil) }
+
+// ProgramBytes returns the memory that is charged for the compiled programs.
+func (m *Member) ProgramBytes() int64 { return m.runner.programs.Bytes() }
+
 // forgetKeys evicts the key set with a digest. Clients revoke a renewed key after a few thousand
 // scores, so a long table would otherwise fill the cache with keys that are never used again.
 func (r *runner) forgetKeys(digest abi.Digest) {

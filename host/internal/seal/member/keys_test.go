@@ -59,3 +59,27 @@ func TestKeyCacheFollowsTheMemory(t *testing.T) {
 		t.Errorf("%d sets stay beside a large run, want 1", got/setBytes)
 	}
 }
+
+func TestUnusedKeysExpire(t *testing.T) {
+	w := newBrainWorld(t)
+	m, s := w.members[1], w.sealBrain("risk", w.brain, 200)
+	keySets := [][]byte{w.keys(w.brain.Face.Keys), w.keys(w.brain.Face.Keys)}
+	w.askInTurn(s, keySets)
+	both, program := m.Stats().KeyBytes, m.ProgramBytes()
+
+	m.Expire()
+	misses := w.askInTurn(s, keySets[:1])
+	m.Expire()
+	if got := m.Stats().KeyBytes; misses != 0 || got != both/2 {
+		t.Errorf("with one set in use, %d of %d bytes stay after %d misses", got, both, misses)
+	}
+
+	m.Expire()
+	if keys := m.Stats().KeyBytes; keys != 0 || m.ProgramBytes() != program {
+		t.Errorf("an idle member has %d bytes of keys, and %d of %d bytes of programs", keys,
+			m.ProgramBytes(), program)
+	}
+	if misses := w.askInTurn(s, keySets); misses != 2 {
+		t.Errorf("%d expired sets were loaded again, want 2", misses)
+	}
+}

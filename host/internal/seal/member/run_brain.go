@@ -309,12 +309,20 @@ func (b *sealedPlan) compile(ctx context.Context) (*program, int64, error) {
 		return nil, 0, registry.ErrMemory
 	}
 
-	p := &program{variant: v, engine: loadedEngine{engine, loaded}}
+	p := &program{variant: withoutConstants(v), engine: loadedEngine{engine, loaded}}
 	p.worker = worker.New(worker.Config{
 		Blobs: questionBlobs{r.Blobs, keyBytes}, Variants: p, Engines: p.engine,
 		Now: r.now, KeyBytesMax: keyBytes, KeyCache: r.keyCacheFor(b.face),
 	})
 	return p, planBytes, nil
+}
+
+// withoutConstants returns a copy of v for runs of a loaded Plan. The engine has the constants in
+// its own form, and only proofs would read the compiler's, which are as large.
+func withoutConstants(v *registry.Variant) *registry.Variant {
+	light := *v
+	light.Compiled = &fhe.Compiled{Plan: v.Compiled.Plan, Squeezer: v.Compiled.Squeezer}
+	return &light
 }
 
 // Variant implements [worker.Variants] with the program's only Plan.

@@ -42,3 +42,16 @@ func TestProbeCompilesOnce(t *testing.T) {
 		t.Error("a probe has compiled an evicted Plan again")
 	}
 }
+
+func TestProgramKeepsOneFormOfItsConstants(t *testing.T) {
+	w := newBrainWorld(t)
+	m, s := w.members[1], w.sealBrain("risk", w.brain, 2)
+	must(w.run(1, s, w.question()))
+
+	b := must(m.brainOf(t.Context(), m.loaded[0].open))
+	compiled := must(b.planOf(rowProtocol{}).program(t.Context())).variant.Compiled
+	if len(compiled.Plan.Constants) == 0 || len(compiled.Encoded) != 0 {
+		t.Errorf("%d of %d constants stay beside those of the engine", len(compiled.Encoded),
+			len(compiled.Plan.Constants))
+	}
+}
