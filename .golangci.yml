@@ -261,6 +261,10 @@ linters:
           - gosec
           - noctx
           - unparam
+      # These are as constant as the results of regexp.MustCompile, which the linter allows.
+      - source: '= lazyregexp\.New\('
+        linters:
+          - gochecknoglobals
       # Modules are spelled as bytes there.
       - path: ^host/admit/.*_test\.go$
         linters:

@@ -48,8 +48,8 @@ func (c *Client) expectedModule(name string, pin *abi.Digest) (abi.Digest, bool)
 	return digest, ok
 }
 
-// loadCached returns a Brain that has only the guest of a sealed module in the cache. It returns nil
-// on any failure, which the regular load then meets and reports.
+// loadCached returns a Brain that has only the guest of a sealed module in the cache. It returns
+// nil on any failure, which the regular load then meets and reports.
 func (c *Client) loadCached(ctx context.Context, digest abi.Digest) *Brain {
 	module, err := c.store.Read(cacheName(digest))
 	if err != nil {

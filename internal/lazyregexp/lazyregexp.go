@@ -1,7 +1,7 @@
 // Package lazyregexp has regular expressions that are compiled at their first use.
 //
-// A package variable of [regexp.MustCompile] is compiled at the start of every process, whatever its
-// command, and a pattern with Unicode classes or counted repetitions takes up to a millisecond.
+// A package variable of [regexp.MustCompile] is compiled at the start of every process, whatever
+// its command, and a pattern with Unicode classes or counted repetitions takes up to a millisecond.
 package lazyregexp
 
 import (

@@ -66,7 +66,9 @@ func (m *markdown) commentEnd(mark string) *lazyregexp.Regexp {
 
 // skipComment returns the text after a comment's end. A comment without an end runs to the end of
 // the document if it begins a line, and is otherwise no comment.
-func (m *markdown) skipComment(rest string, end *lazyregexp.Regexp, beginsLine bool) (string, bool) {
+func (m *markdown) skipComment(
+	rest string, end *lazyregexp.Regexp, beginsLine bool,
+) (string, bool) {
 	for next := m.at; !m.unclosed[end]; next++ {
 		if at := end.FindStringIndex(rest); at != nil {
 			m.at = next

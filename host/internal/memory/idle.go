@@ -19,7 +19,7 @@ const (
 )
 
 // An idleWatch decides when cached values expire, and when free memory is released. Left to itself,
-// the runtime collects an idle heap only every two minutes, and keeps enough pages for it to double.
+// the runtime collects an idle heap only every two minutes, and keeps the pages for it to double.
 type idleWatch struct {
 	expire func()
 	// release returns the memory that is still mapped afterwards.
