@@ -258,8 +258,10 @@ func TestFailoverKeepsTheRequiredSigner(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, sc := range []scenario{
-				{members: 4, required: 1}, {members: 4, required: 1, oneNode: true},
-				{members: 4, required: 2}, {members: 4, required: 2, oneNode: true},
+				{members: 4, required: 1},
+				{members: 4, required: 1, oneNode: true},
+				{members: 4, required: 2},
+				{members: 4, required: 2, oneNode: true},
 			} {
 				runCheckedService(t, sc, noFaults, func(s *service) {
 					s.after(midRun, func() { fail(s.find(s.nodes[0].address)) })
