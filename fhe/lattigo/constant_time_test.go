@@ -63,4 +63,14 @@ func checkDecryption(t *testing.T, c *valgrindtest.Checker, params string) {
 	if !valgrindtest.IsSecret(values) {
 		t.Errorf("the marks did not reach the values of %s", params)
 	}
+
+	var marked bool
+	c.Check("the product with the key in "+params, func() {
+		_ = lattigo.MultiplyBySecret(key, ciphertext.C[1].Limbs, func(_ int, product []uint64) {
+			marked = valgrindtest.IsSecret(product)
+		})
+	})
+	if !marked {
+		t.Errorf("the marks did not reach the product of %s", params)
+	}
 }

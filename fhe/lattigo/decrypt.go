@@ -42,9 +42,6 @@ func DecryptVector(s *SecretKey, out fhe.PlanOutput, ct fhe.Ciphertext,
 			s.rings.q.AtLevel(out.Level).INTT(poly(ct.C[c]), poly(ct.C[c]))
 		}
 	}
-	if p.Invariant() && out.Packing == abi.PackCoeffs {
-		return s.decryptNative(out, ct)
-	}
 	at := s.rings.q.AtLevel(out.Level)
 	secret, err := s.transformedIn(at)
 	if err != nil {

@@ -8,7 +8,8 @@
 // rounded ([fhe.Recorder]). Package fhe/fhetest compares other engines with it.
 //
 // A client uses [GenerateSecret], [GenerateKeys], [EncryptVector] and [DecryptVector].
-// [EncryptInput] encrypts the large inputs of the conjugate-invariant ring with the native kernels.
+// [EncryptInput] encrypts the large inputs of the conjugate-invariant ring with the native kernels,
+// and [MultiplyBySecret] uses them to decrypt many ciphertexts of level 0.
 //
 // # Caveats
 //

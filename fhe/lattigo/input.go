@@ -65,6 +65,7 @@ func WriteInput(ctx context.Context, w io.Writer, s *SecretKey, in fhe.PlanInput
 		return err
 	}
 	defer wipe(e.key.secret)
+	e.cosines = s.rings.cosines()
 
 	if _, err := w.Write(header); err != nil {
 		return fmt.Errorf("write input %q: %w", in.Name, err)
@@ -76,6 +77,7 @@ func WriteInput(ctx context.Context, w io.Writer, s *SecretKey, in fhe.PlanInput
 type inputEncrypter struct {
 	params          *fhe.Params
 	key             nativeKey
+	cosines         *cosineTransform
 	in              fhe.PlanInput
 	scale           float64
 	fill            func(i int, slots []float64)
@@ -164,7 +166,7 @@ func (e *inputEncrypter) encrypt(dst []byte, i int, s *inputScratch) (err error)
 		return err
 	}
 
-	for l, p := range e.key.primes[:e.in.Level+1] {
+	for l, p := range e.key.primes {
 		q := p.Modulus().Value()
 		keystream.Uniform(mask, q, e.seed, i)
 		p.Centre(c0, message, messageModulus, messageModulus/2)
@@ -197,7 +199,7 @@ func (e *inputEncrypter) encode(message []uint64, i int, s *inputScratch) error 
 				i*len(slots)+r, e.in.Name, e.in.Bound)
 		}
 	}
-	e.key.cosines.apply(slots, s.work)
+	e.cosines.apply(slots, s.work)
 
 	if e.params.TransformedInputs() {
 		keystream.Binomial(message, e.errorSeed, i)

@@ -106,16 +106,16 @@ func TestChosenPolynomialReadsNoWeights(t *testing.T) {
 	}
 
 	// Without e, a client could test a guess of the output by dividing the mask by a.
-	m, divisor := v.modulus, slices.Clone(a.zero.C[1].Limbs[0])
+	m, divisor := v.prime.Modulus(), slices.Clone(a.zero.C[1].Limbs[0])
 	for i := range c1 {
 		c1[i] = m.Sub(c1[i], m.Mul(y.gain, plain[i]))
 	}
-	v.forward(c1)
-	v.forward(divisor)
+	v.prime.Forward(c1, c1)
+	v.prime.Forward(divisor, divisor)
 	for i := range c1 {
 		c1[i] = m.Mul(c1[i], must(m.Inv(divisor[i])))
 	}
-	v.inverse(c1)
+	v.prime.Inverse(c1, c1)
 	if slices.ContainsFunc(c1, func(c uint64) bool { return m.Add(c, 1<<10) < 1<<11 }) {
 		t.Error("the mask divided by a has small coefficients")
 	}
@@ -151,8 +151,9 @@ func TestChosenKeysGetOnlyTheStatedBits(t *testing.T) {
 // TestSamples checks the distributions of u and e.
 func TestSamples(t *testing.T) {
 	b := must(NewBlinder(must(scheme("ckks-14", 12, shape("y", 1, 1))), [KeyBytes]byte{}))
-	u, e := b.sample([]byte("seed"))
-	m, n := b.modulus, float64(len(u))
+	u, e := make([]uint64, b.params.N()), make([]uint64, b.params.N())
+	b.sample(u, e, []byte("seed"))
+	m, n := b.prime.Modulus(), float64(len(u))
 	var trits [3]float64
 	var sum, squares float64
 	for i := range u {

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/fhe/rns"
 	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/kernels"
 )
 
 const (
@@ -30,38 +31,18 @@ const (
 type Blinder struct {
 	*Scheme
 
-	modulus rns.Modulus
-	// forward and inverse transform a polynomial in place.
-	forward, inverse func([]uint64)
-	key              []byte
+	// prime computes modulo the only prime of level 0.
+	prime *kernel.Prime
+	key   []byte
 }
 
 // NewBlinder returns the Blinder for a model that ends with the given random bytes.
 func NewBlinder(s *Scheme, secret [KeyBytes]byte) (*Blinder, error) {
-	b := &Blinder{Scheme: s, key: mac(secret[:], []byte(keyLabel))}
-	if err := b.setRing(); err != nil {
+	prime, err := kernels.NewPrime(s.params, s.params.Q(0))
+	if err != nil {
 		return nil, fmt.Errorf("prepare blinding: %w", err)
 	}
-	return b, nil
-}
-
-func (b *Blinder) setRing() (err error) {
-	if b.modulus, err = rns.NewModulus(b.params.Q(0)); err != nil {
-		return err
-	}
-	if b.params.Invariant() {
-		path, err := kernel.Detect()
-		if err != nil {
-			return err
-		}
-		p, err := kernel.NewInvariantPrime(path, b.params.Q(0), b.params.LogN())
-		b.forward, b.inverse = func(a []uint64) { p.Forward(a, a) }, func(a []uint64) { p.Inverse(a, a) }
-		return err
-	}
-	// The transforms fail only for a slice of another length than N, which the parsers exclude.
-	t, err := rns.NewTable(b.modulus, b.params.LogN())
-	b.forward, b.inverse = func(a []uint64) { _ = t.Forward(a) }, func(a []uint64) { _ = t.Inverse(a) }
-	return err
+	return &Blinder{Scheme: s, prime: prime, key: mac(secret[:], []byte(keyLabel))}, nil
 }
 
 func mac(key, message []byte) []byte {
@@ -89,97 +70,149 @@ func (b *Blinder) parseZero(data []byte) (fhe.Ciphertext, error) {
 	return cts[0], nil
 }
 
+// A workspace holds the secrets of one answer.
+type workspace struct {
+	// outputs are the unblinded outputs times their gains. All pieces share them, and only read them.
+	outputs []fhe.Ciphertext
+	// seats has the memory of each core.
+	seats []scratch
+}
+
+// scratch is the memory for blinding one piece. Each piece overwrites all of it.
+type scratch struct{ u, e, c0, c1 []uint64 }
+
+func newScratch(n int) scratch {
+	return scratch{make([]uint64, n), make([]uint64, n), make([]uint64, n), make([]uint64, n)}
+}
+
+func (w *workspace) wipe() {
+	for _, c := range w.outputs {
+		clear(c.C[0].Limbs[0])
+		clear(c.C[1].Limbs[0])
+	}
+	for _, s := range w.seats {
+		for _, poly := range [][]uint64{s.u, s.e, s.c0, s.c1} {
+			clear(poly)
+		}
+	}
+}
+
 // Blind returns the answer to a question. The outputs are the encoded ciphertexts that the Plan
 // made of it, in the Plan's order. No error quotes them.
 func (b *Blinder) Blind(q *Question, outputs [][]byte) ([]byte, error) {
+	return b.blindIn(new(workspace), q, outputs)
+}
+
+// blindIn is [Blinder.Blind] in an empty workspace, which it wipes.
+func (b *Blinder) blindIn(w *workspace, q *Question, outputs [][]byte) ([]byte, error) {
+	defer w.wipe()
+
 	zero, err := b.parseZero(q.Zero)
 	if err != nil {
 		return nil, err
 	}
+	if !b.params.TransformedInputs() {
+		for _, part := range zero.C {
+			b.prime.Forward(part.Limbs[0], part.Limbs[0])
+		}
+	}
+
 	s, err := b.First(q.Rows)
 	if err != nil {
 		return nil, err
 	}
-	if len(outputs) != len(b.outputs) {
-		return nil, fmt.Errorf("%w: %d instead of %d", ErrShape, len(outputs), len(b.outputs))
+	if err := b.parseOutputs(w, outputs); err != nil {
+		return nil, err
 	}
-	if !b.params.TransformedInputs() {
-		for _, part := range zero.C {
-			b.forward(part.Limbs[0])
-		}
-	}
-	question, sums := q.Digest(), make([]abi.Digest, len(outputs))
-	for i, o := range outputs {
-		sums[i] = abi.SumDigest(o)
-	}
-	answer, errs := make([]byte, s.AnswerBytes()), make([]error, len(s.pieces))
+
 	pool := cores.New(min(len(s.pieces), runtime.GOMAXPROCS(0)))
 	defer pool.Close()
-	pool.Each(len(s.pieces), func(i int) {
-		p := s.pieces[i]
-		name := b.outputs[p.output].Name
-		if q.Rows > 0 {
-			name += "/" + strconv.Itoa(i)
-		}
-		var data []byte
-		data, errs[i] = b.piece(p, outputs[p.output], zero, b.seed(question, name, sums[p.output]))
-		copy(answer[p.offset:], data)
+	for range pool.Cores() {
+		w.seats = append(w.seats, newScratch(b.params.N()))
+	}
+
+	seeds := b.seeds(q, s.pieces, outputs)
+	answer, errs := make([]byte, s.AnswerBytes()), make([]error, len(s.pieces))
+	pool.EachSeat(len(s.pieces), func(seat, i int) {
+		p, memory := s.pieces[i], w.seats[seat]
+		b.sample(memory.u, memory.e, seeds[i])
+		b.mask(memory, w.outputs[p.output], zero)
+		errs[i] = b.release(answer[p.offset:], memory, p.kept)
 	})
 	if err := cmp.Or(errs...); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("encode the answer: %w", err)
 	}
 	return answer, nil
 }
 
-// piece returns the encoding of one piece of an output.
-func (b *Blinder) piece(p piece, output []byte, zero fhe.Ciphertext, seed []byte) ([]byte, error) {
-	o := b.outputs[p.output]
-	c, err := fhe.ParseOutput(b.params, o.PlanOutput, output)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %q is not the Plan's", ErrShape, o.Name)
+// parseOutputs sets the outputs of a workspace.
+func (b *Blinder) parseOutputs(w *workspace, outputs [][]byte) error {
+	if len(outputs) != len(b.outputs) {
+		return fmt.Errorf("%w: %d instead of %d", ErrShape, len(outputs), len(b.outputs))
 	}
-	if b.projector != nil {
-		o.gain = 1
+
+	for i, o := range b.outputs {
+		c, err := fhe.ParseOutput(b.params, o.PlanOutput, outputs[i])
+		if err != nil {
+			return fmt.Errorf("%w: %q is not the Plan's", ErrShape, o.Name)
+		}
+		w.outputs = append(w.outputs, c)
+
+		if b.projector == nil { // A projector applies the gain itself.
+			for _, part := range c.C {
+				b.prime.Scale(part.Limbs[0], part.Limbs[0], o.gain)
+			}
+		}
 	}
-	u, e := b.sample(seed)
-	c1, kept := b.blind(o.gain, p.kept, c, zero, u, e)
-	data, err := rns.AppendPacked(nil, c1, b.params.Q(0))
-	if err == nil {
-		data, err = rns.AppendPacked(data, kept, 1<<b.bits)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("encode the answer: %w", err)
-	}
-	return data, nil
+	return nil
 }
 
-// seed returns the seed of u and e for the piece with that name. It covers the output itself, so
-// that a faulty run gets other ones than a correct run of the same question.
-func (b *Blinder) seed(question abi.Digest, name string, output abi.Digest) []byte {
-	d := abi.LabelledDigest(seedLabel, question[:], []byte(name), output[:])
-	return mac(b.key, d[:])
+// seeds returns the seed of u and e for each piece. A seed covers the output itself, so that a
+// faulty run gets other masks than a correct run of the same question.
+func (b *Blinder) seeds(q *Question, pieces []piece, outputs [][]byte) [][]byte {
+	question, sums := q.Digest(), make([]abi.Digest, len(outputs))
+	for i, o := range outputs {
+		sums[i] = abi.SumDigest(o)
+	}
+
+	seeds := make([][]byte, len(pieces))
+	for i, p := range pieces {
+		name := b.outputs[p.output].Name
+		if q.Rows > 0 {
+			name += "/" + strconv.Itoa(i)
+		}
+		d := abi.LabelledDigest(seedLabel, question[:], []byte(name), sums[p.output][:])
+		seeds[i] = mac(b.key, d[:])
+	}
+	return seeds
 }
 
 // sample expands a seed into the residues of u and e. Each coefficient takes 16 bytes of SHAKE128,
 // as two little-endian words: u is floor(3w/2^64) - 1 for the first, and e is the number of ones
 // in the lowest 21 bits of the second minus that in the highest 21. No branch depends on them.
-func (b *Blinder) sample(seed []byte) (u, e []uint64) {
-	m, n := b.modulus, b.params.N()
-	random := sha3.SumSHAKE128(seed, 16*n)
-	defer clear(random)
-	u, e = make([]uint64, n), make([]uint64, n)
-	for i := range n {
-		trit, _ := bits.Mul64(binary.LittleEndian.Uint64(random[16*i:]), 3)
-		u[i] = m.Sub(trit, 1)
-		coins := binary.LittleEndian.Uint64(random[16*i+8:])
-		e[i] = m.Sub(uint64(bits.OnesCount64(coins&(1<<errorCoins-1))),
-			uint64(bits.OnesCount64(coins>>(64-errorCoins))))
+func (b *Blinder) sample(u, e []uint64, seed []byte) {
+	shake := sha3.NewSHAKE128()
+	defer shake.Reset()
+	_, _ = shake.Write(seed) // It never fails.
+
+	var random [16 * kernel.Lanes]byte
+	defer clear(random[:])
+
+	m := b.prime.Modulus()
+	for first := 0; first < len(u); first += kernel.Lanes {
+		_, _ = shake.Read(random[:]) // It never fails.
+		for i := range kernel.Lanes {
+			trit, _ := bits.Mul64(binary.LittleEndian.Uint64(random[16*i:]), 3)
+			u[first+i] = m.Sub(trit, 1)
+
+			coins := binary.LittleEndian.Uint64(random[16*i+8:])
+			e[first+i] = m.Sub(uint64(bits.OnesCount64(coins&(1<<errorCoins-1))),
+				uint64(bits.OnesCount64(coins>>(64-errorCoins))))
+		}
 	}
-	return u, e
 }
 
-// blind rerandomises one piece of an output. It returns the new c1, and the coefficients or
-// slots of the new c0 at the given indices, rounded to b.bits bits.
+// mask rerandomises an output for one piece, with the u and e of s. It sets s.c0 and s.c1.
 //
 // The output (c0, c1) decrypts to m = c0 + c1*s under the client's key s, and zero = (z0, z1) to
 // a small error d. With the gain g, the new ciphertext is (g*c0 + z0*u, g*c1 + z1*u + e), which
@@ -197,43 +230,43 @@ func (b *Blinder) sample(seed []byte) (u, e []uint64) {
 // reveal the difference of their unmasked c1, and two pieces with the same masks could together
 // exceed [AnswerBitsMax].
 //
-// All polynomials have level 0. Those of zero must be in the NTT domain, and c, u and e in
-// coefficients. blind overwrites c and returns part of it as c1, so each piece needs a freshly
-// parsed output. It clears c0, u and e.
-func (b *Blinder) blind(
-	gain uint64, at []int, c, zero fhe.Ciphertext, u, e []uint64,
-) (c1, kept []uint64) {
-	m := b.modulus
-	b.forward(u)
-	mask := make([]uint64, len(u))
-	for part := range c.C {
-		for i, z := range zero.C[part].Limbs[0] {
-			mask[i] = m.Mul(z, u[i])
-		}
-		b.inverse(mask)
-		limb := c.C[part].Limbs[0]
-		for i := range limb {
-			limb[i] = m.Add(m.Mul(gain, limb[i]), mask[i])
-		}
+// All polynomials have level 0. Those of zero must be in the NTT domain, and the others in
+// coefficients. c already has the gain.
+func (b *Blinder) mask(s scratch, c, zero fhe.Ciphertext) {
+	p := b.prime
+	p.Forward(s.u, s.u)
+
+	for part, masked := range [][]uint64{s.c0, s.c1} {
+		p.Mul(masked, zero.C[part].Limbs[0], s.u)
+		p.Inverse(masked, masked)
+		p.Add(masked, masked, c.C[part].Limbs[0])
 	}
-	c0, c1 := c.C[0].Limbs[0], c.C[1].Limbs[0]
-	for i := range c1 {
-		c1[i] = m.Add(c1[i], e[i])
-	}
+	p.Add(s.c1, s.c1, s.e)
+}
+
+// release writes a masked piece to the start of dst: all of c1, and then the coefficients or slots
+// of c0 at some indices, rounded to b.bits bits.
+func (b *Blinder) release(dst []byte, s scratch, indices []int) error {
+	q := b.params.Q(0)
+
+	var kept []uint64
 	if b.projector != nil {
-		kept = b.projector().project(c0, at)
+		kept = b.projector().project(s.c0, indices)
 		for j, v := range kept {
 			kept[j] = leadingBits(v, b.bits)
 		}
 	} else {
-		for _, i := range at {
-			kept = append(kept, rescale(c0[i], m.Value(), 1<<b.bits))
+		for _, i := range indices {
+			kept = append(kept, rescale(s.c0[i], q, 1<<b.bits))
 		}
 	}
-	for _, secret := range [][]uint64{c0, mask, u, e} {
-		clear(secret)
+
+	packed, err := rns.AppendPacked(dst[:0], s.c1, q)
+	if err != nil {
+		return err
 	}
-	return c1, kept
+	_, err = rns.AppendPacked(packed, kept, 1<<b.bits)
+	return err
 }
 
 // rescale maps a residue modulo from to the nearest residue modulo to.

@@ -117,3 +117,41 @@ func TestBlockFitsAMessage(t *testing.T) {
 		t.Errorf("an answer has %d rows and %d bytes", b.Rows(), b.AnswerBytes())
 	}
 }
+
+// An unblinded output reveals the model, and so does a mask together with its answer.
+func TestBlindWipesItsWorkspace(t *testing.T) {
+	b, q, outputs := blockOfPieces(testParams)
+	for name, second := range map[string][]byte{"valid": outputs[1], "invalid": nil} {
+		w := new(workspace)
+		_, err := b.blindIn(w, q, [][]byte{outputs[0], second})
+		if (err == nil) != (name == "valid") || len(w.outputs) == 0 {
+			t.Fatalf("%s second output: %d outputs were parsed: %v", name, len(w.outputs), err)
+		}
+
+		var left []uint64
+		for _, c := range w.outputs {
+			left = slices.Concat(left, c.C[0].Limbs[0], c.C[1].Limbs[0])
+		}
+		for _, s := range w.seats {
+			left = slices.Concat(left, s.u, s.e, s.c0, s.c1)
+		}
+		if slices.Max(left) != 0 {
+			t.Errorf("%s second output: secrets remain in memory", name)
+		}
+	}
+}
+
+func TestOpenRefusesAnUnusableKey(t *testing.T) {
+	b, q, outputs := blockOfPieces(testParams)
+	s := must(b.First(q.Rows))
+	answer := must(s.Parse(must(b.Blind(q, outputs))))
+
+	wiped := must(lattigo.GenerateSecret(b.params, seeded(1)))
+	wiped.Wipe()
+	foreign := must(lattigo.GenerateSecret(must(fhe.ParamsByName("insecure-10r31")), seeded(1)))
+	for name, secret := range map[string]*lattigo.SecretKey{"wiped": wiped, "foreign": foreign} {
+		if _, err := s.Open(secret, answer); !errors.Is(err, lattigo.ErrSecret) {
+			t.Errorf("a %s key: %v", name, err)
+		}
+	}
+}

@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/rns"
@@ -56,26 +54,34 @@ func (s *Scheme) Parse(data []byte) (*Answer, error) {
 }
 
 // Open decrypts an answer that s has parsed, and returns the values of each output, row after row.
-// It succeeds for every such answer unless the key was wiped.
+// It succeeds for every such answer unless the key was wiped or is for other parameters.
 //
 // A decrypted coefficient is c0 + c1 s, and the member made c0 and c1, so all its digits would be a
 // linear equation in the secret key. Open therefore rounds it to [Scheme.grain]. The noise that
 // remains still depends on the key, and members that lie together can put more of the key into the
 // values. They must never see the values, or anything that depends on them.
 func (s *Scheme) Open(secret *lattigo.SecretKey, a *Answer) (map[string][]float64, error) {
+	if !secret.Params().Equal(s.params) {
+		return nil, fmt.Errorf("%w: it is for %s, and the answer for %s", lattigo.ErrSecret,
+			secret.Params(), s.params)
+	}
+
 	coeffs := make([][]float64, len(s.outputs))
-	for i, p := range s.pieces {
-		numbers, err := s.decrypt(secret, p, a.c1[i], a.kept[i])
-		if err != nil {
-			return nil, fmt.Errorf("decrypt output %s: %w", s.outputs[p.output].Name, err)
-		}
+	err := lattigo.MultiplyBySecret(secret, a.c1, func(i int, product []uint64) {
+		p := s.pieces[i]
+		numbers := s.decrypt(p, product, a.kept[i])
+		defer clear(numbers)
+
 		for _, v := range numbers {
 			// The sign of a zero would be a further digit.
 			grains := int64(math.Round(v / s.grain()))
 			coeffs[p.output] = append(coeffs[p.output], float64(grains)*s.grain())
 		}
-		clear(numbers)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("decrypt the answer: %w", err)
 	}
+
 	values := make(map[string][]float64, len(s.outputs))
 	for i, o := range s.outputs {
 		values[o.Name] = s.decode(o, coeffs[i])
@@ -83,38 +89,35 @@ func (s *Scheme) Open(secret *lattigo.SecretKey, a *Answer) (map[string][]float6
 	return values, nil
 }
 
-// decrypt returns the released coefficients or slots of a piece, without rounding them.
-func (s *Scheme) decrypt(secret *lattigo.SecretKey, p piece, c1, kept []uint64) ([]float64, error) {
-	// The coefficients are read as part of a vector in coefficient packing.
-	q, c0 := s.params.Q(0), fhe.NewPoly(s.params.N(), 1)
-	shape := fhe.PlanOutput{Packing: abi.PackCoeffs, Length: s.params.N(), Scale: fhe.ScaleOfBits(0)}
-	if s.projector == nil {
-		shape.Length = slices.Max(p.kept) + 1
-		for j, v := range kept {
-			c0.Limbs[0][p.kept[j]] = rescale(v, 1<<s.bits, q)
-		}
-	}
-	all, err := lattigo.DecryptVector(secret, shape, fhe.Ciphertext{
-		Packing: shape.Packing, Length: shape.Length, Scale: shape.Scale,
-		C: [2]fhe.Poly{c0, {Limbs: [][]uint64{c1}}},
-	})
-	if err != nil {
-		return nil, err
-	}
-	defer clear(all) // The other coefficients are those of c1 times the secret key.
+// decrypt returns the released coefficients or slots of a piece, without rounding them. product is
+// the piece's c1 times the secret key, and may be overwritten.
+func (s *Scheme) decrypt(p piece, product, kept []uint64) []float64 {
+	q := s.params.Q(0)
 	numbers := make([]float64, len(kept))
+
 	if s.projector == nil {
 		for j, at := range p.kept {
-			numbers[j] = all[at]
+			sum := centre(product[at], q) + int64(rescale(kept[j], 1<<s.bits, q))
+			sum += int64(q) & (sum >> 63)
+			numbers[j] = float64(centre(uint64(sum), q))
 		}
-		return numbers, nil
+		return numbers
 	}
-	product := c0.Limbs[0]
-	for j, v := range all {
-		product[j] = uint64(int64(v)) + q
+
+	for j, v := range product {
+		product[j] = uint64(centre(v, q)) + q
 	}
-	for j, v := range s.projector().project(product, p.kept) {
+	slots := s.projector().project(product, p.kept)
+	defer clear(slots)
+	for j, v := range slots {
 		numbers[j] = float64(int64(v+kept[j]<<(64-s.bits))) * 0x1p-64 * float64(q)
 	}
-	return numbers, nil
+	return numbers
+}
+
+// centre returns the integer nearest to zero that equals v modulo q, without a branch. v must be
+// below 3q/2.
+func centre(v, q uint64) int64 {
+	above := (q/2 - v) >> 63
+	return int64(v - above*q)
 }

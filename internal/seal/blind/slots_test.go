@@ -29,8 +29,9 @@ func longBlinder(params string) (*Blinder, fhe.PlanOutput) {
 // longOutput encodes a fresh ciphertext as the output of a run, which is never transformed.
 func longOutput(b *Blinder, ct fhe.Ciphertext) [][]byte {
 	if b.params.TransformedInputs() {
-		b.inverse(ct.C[0].Limbs[0])
-		b.inverse(ct.C[1].Limbs[0])
+		for _, part := range ct.C {
+			b.prime.Inverse(part.Limbs[0], part.Limbs[0])
+		}
 	}
 	return encoded(b.params, ct)
 }
