@@ -142,8 +142,19 @@ func (f *Face) MemberTime() time.Duration {
 }
 
 // WalkTime returns the budget to which a client pads [Walk.Run].
+//
+// A dishonest member chooses the walk's addresses, and can make only some rows miss the caches. The
+// budget must therefore cover the worst answer, which BenchmarkWorstWalk measures.
 func (f *Face) WalkTime() time.Duration {
-	return time.Duration(f.Steps*f.edgeBlocks()) * time.Microsecond
+	// A step can miss the caches for the page tables as well as for its edge. That happens in the
+	// first steps of any answer, and in all steps of a large one.
+	const start, smallBytesMax = 100 * time.Microsecond, 10 << 20
+
+	perBlock := 500 * time.Nanosecond
+	if f.AnswerBytes() > smallBytesMax {
+		perBlock *= 2
+	}
+	return start + time.Duration(f.Steps*f.edgeBlocks())*perBlock
 }
 
 // step returns the range of a score's uniform error, in units of 2^-forest.Frac.
