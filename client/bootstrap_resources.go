@@ -3,9 +3,6 @@ package client
 import (
 	"context"
 	"fmt"
-	"math"
-	"os"
-	"runtime"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
@@ -14,18 +11,9 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/planmem"
-	"github.com/cerberus-host/cerberus/internal/sysinfo"
 )
 
 // A question to a Brain that bootstraps takes minutes and gigabytes.
-
-// freeMemory returns the memory that the process can still take, as far as it is known.
-func freeMemory() int64 {
-	if runtime.GOARCH == "wasm" {
-		return math.MaxUint32
-	}
-	return sysinfo.FreeMemory(os.DirFS("/"), math.MaxInt64)
-}
 
 // checkMemory refuses the first question with a Plan for which this machine lacks the memory. Later
 // ones reuse that memory.

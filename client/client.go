@@ -169,6 +169,8 @@ type Client struct {
 
 	// answerMemories has an [exchange.AnswerMemory] for each author's address.
 	answerMemories sync.Map
+	// lastMemory is the latest result of [Client.recentFreeMemory].
+	lastMemory atomic.Pointer[memoryReading]
 
 	// keptNotices has a key for each notice of a kept version that was sent.
 	keptNotices sync.Map

@@ -34,6 +34,7 @@ func TestGarbled(t *testing.T) {
 	t.Run("resumes with a new store", r.resumesGarbled)
 	t.Run("storage links no rows", r.storageLinksNoRows)
 	t.Run("waits unpaid for memory", r.waitsForMemory)
+	t.Run("reuses a reading of free memory", r.reusesFreeMemory)
 	t.Run("bounds the responses", r.boundsResponses)
 	t.Run("always sends no ciphertext", r.alwaysGarbles)
 	t.Run("damage changes no call", r.damageChangesNoCall)

@@ -40,6 +40,47 @@ func (r *streamRig) waitsForMemory(t *testing.T) {
 	r.checkBooks(t, u, 20_000, "0.02")
 }
 
+// reusesFreeMemory loses all free memory while the clock stands still.
+func (r *streamRig) reusesFreeMemory(t *testing.T) {
+	u, now := r.sellForest(t, 1, "0.01"), time.Now()
+	u.SetClock(func() time.Time { return now })
+
+	// A stream that sees too little memory for a long block warns, and takes a short one.
+	ask := func(b *client.Brain) (sawShortage, refused bool) {
+		ctx, detail := details(t.Context())
+		err := b.AskStream(ctx, new(tally).forestStream(t, 30, 0))
+		if err != nil && !strings.Contains(err.Error(), "free some memory") {
+			t.Fatal(err)
+		}
+		return strings.Contains(detail("short blocks"), "MB of memory"), err != nil
+	}
+
+	u.SetFree(8<<30, 8<<30)
+	ask(u.brain)
+	u.SetFree(1, 8<<30)
+
+	now = now.Add(time.Second)
+	if sawShortage, refused := ask(u.brain); sawShortage || refused {
+		t.Error("a stream has read the free memory again within a second")
+	}
+
+	options := client.OpenOptions{NoLongBlocks: true, Payment: client.Payment{MaxPrice: "0.01"}}
+	if _, refused := ask(orPanic(u.Open(t.Context(), u.terms.Name, options))); !refused {
+		t.Error("the check of a block has used an old reading")
+	}
+
+	now = now.Add(time.Millisecond)
+	if sawShortage, _ := ask(u.brain); !sawShortage {
+		t.Error("a stream has used a reading that is older than a second")
+	}
+
+	u.SetFree(8<<30, 8<<30)
+	now = now.Add(-time.Millisecond)
+	if sawShortage, _ := ask(u.brain); sawShortage {
+		t.Error("a stream has kept a reading after the clock was set back")
+	}
+}
+
 // boundsResponses has a member add an unknown field of a megabyte to a valid answer.
 func (r *streamRig) boundsResponses(t *testing.T) {
 	u := r.sellGarbled(t, 1, 2)

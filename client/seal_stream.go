@@ -30,7 +30,7 @@ func (b *Brain) newSealedStream(
 		Config: c.membersConfig(source, b.wallet), Name: b.name, Price: b.price,
 		Renew: source.renew, CheckAlone: b.checkAlone,
 		OneNode: b.sealed.oneNode, Signers: b.sealed.signers,
-		Rows: table.Count, Together: table.Together, Memory: c.freeMemory(),
+		Rows: table.Count, Together: table.Together, Memory: c.recentFreeMemory(),
 		Journal: log, History: history, ProxyWait: &b.sealed.proxyWait, Withdrawn: table.Withdrawn,
 	}
 	cfg.AnswerMemory = c.answerMemory(cfg.Seal.Terms().Record.Author, cfg.Memory)
