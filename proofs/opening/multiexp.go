@@ -37,10 +37,27 @@ func sumOfProducts(points []bn254.G1Affine, scalars []fr.Element, workers int) b
 // cores as there are workers. For a few thousand points it takes some half of the time that
 // gnark-crypto's takes.
 func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.G1Jac {
+	table := pointTable{points, func() arithmetic { return newAffineArithmetic(points) }}
+	return table.multiExp(scalars, workers)
+}
+
+// A pointTable is a list of points with the arithmetic that adds them.
+type pointTable struct {
+	points        []bn254.G1Affine
+	newArithmetic func() arithmetic
+}
+
+// newPointTable prepares points for many sums of a prover.
+func newPointTable(points []bn254.G1Affine) pointTable {
+	return pointTable{points, tableArithmetic(points)}
+}
+
+// multiExp is [multiExp] for the table's points.
+func (t pointTable) multiExp(scalars []fr.Element, workers int) bn254.G1Jac {
 	n := len(scalars)
 	digits := digitsOf(scalars, scalarBits)
 	for i := range n {
-		if points[i].IsInfinity() {
+		if t.points[i].IsInfinity() {
 			for at := i; at < len(digits); at += n {
 				digits[at] = 0
 			}
@@ -49,7 +66,7 @@ func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.
 	var sums [scalarDigits]bn254.G1Jac
 	var next atomic.Int64
 	work := func() {
-		a := &adder{arithmetic: newAffineArithmetic(points)}
+		a := &adder{arithmetic: t.newArithmetic()}
 		for at := int(next.Add(1) - 1); at < scalarDigits; at = int(next.Add(1) - 1) {
 			a.begin(n, 1<<(scalarBits-1))
 			a.addMultiples(0, digits[at*n:][:n])
