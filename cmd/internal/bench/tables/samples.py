@@ -38,11 +38,11 @@ class Sample:
             pd.DataFrame(model.predict_proba(scored)).to_csv(expected, index=False)
 
         self.rows: list[dict[str, float]] = scored.to_dict("records")
-        self._expected: list[float] = pd.read_csv(expected)["1"].tolist()
+        self.expected: list[float] = pd.read_csv(expected)["1"].tolist()
 
     def check(self, row: int, result: dict[str, Any]) -> float:
         """Return the error of a result of Score. Raise ValueError if it exceeds the stated one."""
-        expected = self._expected[row]
+        expected = self.expected[row]
         error: float = abs(result["scores"]["1"] - expected)
 
         # XGBoost rounds its own probabilities to 32 bits.
