@@ -117,8 +117,8 @@ func (p *groth16Prover) prove(full witness.Witness) (*groth16.Proof, error) {
 	return proof, nil
 }
 
-// quotient returns the coefficients of h = (a b - c) / (X^n - 1) in the order of the key's points Z,
-// which is bit-reversed. a, b and c interpolate the three sides of the constraints.
+// quotient returns the coefficients of h = (a b - c) / (X^n - 1) in the order of the key's points
+// Z, which is bit-reversed. a, b and c interpolate the three sides of the constraints.
 func quotient(solution *cs.R1CSSolution, domain *fft.Domain) fr.Vector {
 	n := int(domain.Cardinality)
 	interpolate := func(side fr.Vector) fr.Vector {
