@@ -41,11 +41,11 @@ class Sample:
         self.rows: list[dict[str, float]] = scored.to_dict("records")
         # Callers share the CPUs with what they measure, so they encode each row only once.
         self.json_rows = [json.dumps(row) for row in self.rows]
-        self._expected: list[float] = pd.read_csv(expected)["1"].tolist()
+        self.expected: list[float] = pd.read_csv(expected)["1"].tolist()
 
     def check(self, row: int, result: dict[str, Any]) -> float:
         """Return the error of a result of Score. Raise ValueError if it exceeds the stated one."""
-        expected = self._expected[row]
+        expected = self.expected[row]
         error: float = abs(result["scores"]["1"] - expected)
 
         # XGBoost rounds its own probabilities to 32 bits.
