@@ -3,12 +3,9 @@ package opening
 import (
 	"fmt"
 	"math/big"
-	"slices"
 	"strings"
 
 	"github.com/consensys/gnark-crypto/ecc"
-	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
-	"github.com/consensys/gnark/backend/witness"
 	"github.com/consensys/gnark/constraint"
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
@@ -80,21 +77,6 @@ func Compile(size int) (*cs.R1CS, error) {
 	return system, nil
 }
 
-// newWitness assigns the circuit's variables.
-func newWitness(w, y []fr.Element, claim fr.Element) (witness.Witness, error) {
-	values := make(chan any, len(y)+1+len(w))
-	for _, v := range slices.Concat(y, []fr.Element{claim}, w) {
-		values <- v
-	}
-	close(values)
-
-	full, err := witness.New(ecc.BN254.ScalarField())
-	if err != nil {
-		return nil, err
-	}
-	return full, full.Fill(len(y)+1, len(w), values)
-}
-
 // maskHint returns the number of the hint that draws the mask which the proof system adds
 // to a commitment. With the mask 0 a proof's commitment is the one that was made before.
 func maskHint() (solver.HintID, error) {
@@ -106,8 +88,8 @@ func maskHint() (solver.HintID, error) {
 	return 0, fmt.Errorf("%w: the proof system has no hint for masks", ErrSetup)
 }
 
-// zeroHint replaces a hint, and sets all its results to 0.
-func zeroHint(_ *big.Int, _, out []*big.Int) error {
+// noMask is the hint in its place.
+func noMask(_ *big.Int, _, out []*big.Int) error {
 	for _, o := range out {
 		o.SetUint64(0)
 	}

@@ -35,12 +35,6 @@
 // batch with equal or opposite operands falls back to Jacobian additions. Verification never uses
 // the AVX2 kernels. The time of a commitment depends on the vector.
 //
-// # Computing openings
-//
-// gnark solves the constraints and verifies an opening. The prover (prove.go) sums the points of G1
-// with the same additions as a commitment, and takes equal points of the proving key only once. For
-// the same randomness, its bytes are those of gnark's prover.
-//
 // # Trust
 //
 // Anyone who knows the secrets of a setup can open any commitment to any value. A development setup

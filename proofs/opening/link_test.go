@@ -4,10 +4,13 @@ import (
 	"context"
 	"testing"
 
+	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/backend"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
+	"github.com/consensys/gnark/backend/witness"
+	"github.com/consensys/gnark/constraint/solver"
 )
 
 // Basis returns the points that commitments are made of, to tests.
@@ -32,14 +35,26 @@ func TestLink(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	full, err := newWitness(w, y, y.InnerProduct(w))
+	values := make(chan any, 2*size+1)
+	for i := range y {
+		values <- y[i]
+	}
+	values <- y.InnerProduct(w)
+	for i := range w {
+		values <- w[i]
+	}
+	close(values)
+	full, err := witness.New(ecc.BN254.ScalarField())
 	if err != nil {
+		t.Fatal(err)
+	}
+	if err := full.Fill(size+1, size, values); err != nil {
 		t.Fatal(err)
 	}
 	for _, masked := range []bool{false, true} {
 		var options []backend.ProverOption
 		if !masked {
-			options = append(options, withoutMask(t))
+			options = append(options, backend.WithSolverOptions(solver.OverrideHint(s.mask, noMask)))
 		}
 		proof, err := groth16.Prove(s.system, &s.key, full, options...)
 		if err != nil {

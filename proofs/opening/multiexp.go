@@ -37,27 +37,10 @@ func sumOfProducts(points []bn254.G1Affine, scalars []fr.Element, workers int) b
 // cores as there are workers. For a few thousand points it takes some half of the time that
 // gnark-crypto's takes.
 func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.G1Jac {
-	table := pointTable{points, func() arithmetic { return newAffineArithmetic(points) }}
-	return table.multiExp(scalars, workers)
-}
-
-// A pointTable is a list of points with the arithmetic that adds them.
-type pointTable struct {
-	points        []bn254.G1Affine
-	newArithmetic func() arithmetic
-}
-
-// newPointTable prepares points for many sums of a prover.
-func newPointTable(points []bn254.G1Affine) pointTable {
-	return pointTable{points, tableArithmetic(points)}
-}
-
-// multiExp is [multiExp] for the table's points.
-func (t pointTable) multiExp(scalars []fr.Element, workers int) bn254.G1Jac {
 	n := len(scalars)
 	digits := digitsOf(scalars, scalarBits)
 	for i := range n {
-		if t.points[i].IsInfinity() {
+		if points[i].IsInfinity() {
 			for at := i; at < len(digits); at += n {
 				digits[at] = 0
 			}
@@ -66,7 +49,7 @@ func (t pointTable) multiExp(scalars []fr.Element, workers int) bn254.G1Jac {
 	var sums [scalarDigits]bn254.G1Jac
 	var next atomic.Int64
 	work := func() {
-		a := &adder{arithmetic: t.newArithmetic()}
+		a := &adder{arithmetic: newAffineArithmetic(points)}
 		for at := int(next.Add(1) - 1); at < scalarDigits; at = int(next.Add(1) - 1) {
 			a.begin(n, 1<<(scalarBits-1))
 			a.addMultiples(0, digits[at*n:][:n])

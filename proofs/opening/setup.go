@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr/pedersen"
+	"github.com/consensys/gnark/backend"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
+	"github.com/consensys/gnark/backend/witness"
 	cs "github.com/consensys/gnark/constraint/bn254"
+	"github.com/consensys/gnark/constraint/solver"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -34,7 +38,7 @@ type Setup struct {
 	key      groth16.ProvingKey
 	system   *cs.R1CS
 	basis    *basis
-	prover   *groth16Prover
+	mask     solver.HintID
 }
 
 var _ Prover = (*Setup)(nil)
@@ -147,7 +151,7 @@ func (s *Setup) finish() error {
 		seen[p] = true
 	}
 	var err error
-	if s.prover, err = newGroth16Prover(s.system, &s.key); err != nil {
+	if s.mask, err = maskHint(); err != nil {
 		return err
 	}
 	s.basis = newBasis(points[:size])
@@ -178,12 +182,24 @@ func (s *Setup) Open(
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-
-	full, err := newWitness(w, y, claim)
+	values := make(chan any, 2*size+1)
+	for i := range y {
+		values <- y[i]
+	}
+	values <- claim
+	for i := range w {
+		values <- w[i]
+	}
+	close(values)
+	full, err := witness.New(ecc.BN254.ScalarField())
 	if err != nil {
 		return nil, fmt.Errorf("open: %w", err)
 	}
-	proof, err := s.prover.prove(full)
+	if err := full.Fill(size+1, size, values); err != nil {
+		return nil, fmt.Errorf("open: %w", err)
+	}
+	proof, err := groth16.Prove(s.system, &s.key, full,
+		backend.WithSolverOptions(solver.OverrideHint(s.mask, noMask)))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOpening, err)
 	}
