@@ -122,7 +122,7 @@ func Functions() []Function {
 	out = append(out, languageFunctions()...)
 	out = append(out, curvesFunction())
 	out = append(out, deepFunctions()...)
-	out = append(out, forestFunction())
+	out = append(out, forestFunction(), requestNumbersFunction())
 	for i := range out {
 		out[i].Since = Version
 	}
@@ -300,6 +300,20 @@ func forestFunction() Function {
 			"be scores of one forest, with the bound 1. It needs a sealed Brain with the parameter set " +
 			"ckks-14s30, and a module that imports it needs cluster level 7. Errors: fault, handle, " +
 			"type, range, limit.",
+	}
+}
+
+// requestNumbersFunction returns the row of "request_numbers".
+func requestNumbersFunction() Function {
+	return Function{
+		Name: "request_numbers",
+		Params: with(name2(), Param{"keys_ptr", I32}, Param{"keys_len", I32}, Param{"buf_ptr", I32},
+			Param{"buf_cap", I32}),
+		Result: I32, Phases: PhaseEncode | PhaseDecode, Cost: CostBytes,
+		Doc: "Reads several numbers of one field, as request_number reads one. Each key ends with a " +
+			"zero byte, and buf_cap is the number of keys, at most 4096. Writes one f64 for each key, " +
+			"which is NaN if the request leaves that number out. Returns 0. A module that imports it " +
+			"needs cluster level 8. Errors: fault, name, type, range.",
 	}
 }
 

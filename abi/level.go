@@ -38,6 +38,9 @@ func (m *Manifest) Level() int {
 	if m.StatesErrors() && !m.IsSealed() || m.Answer.Errors != "" {
 		need = max(need, level.PublicErrors)
 	}
+	if _, ok := m.DecodedInput(); ok {
+		need = max(need, level.DecodedInputs)
+	}
 	return need
 }
 
@@ -52,6 +55,8 @@ func FunctionLevel(name string) int {
 		return level.Bootstrapping
 	case name == "forest":
 		return level.Forests
+	case name == "request_numbers":
+		return level.RequestNumbers
 	case slices.ContainsFunc(languageFunctions(), func(f Function) bool { return f.Name == name }):
 		return level.Language
 	default:

@@ -105,6 +105,7 @@ func TestInvalidAnswerErrors(t *testing.T) {
 func TestFunctionLevel(t *testing.T) {
 	for name, want := range map[string]int{
 		"chebyshev": 0, "fd_write": 0, "pool": 5, "curves": 5, "bound": 6, "diagonals": 6, "forest": 7,
+		"request_numbers": 8,
 	} {
 		if got := abi.FunctionLevel(name); got != want {
 			t.Errorf("FunctionLevel(%q) = %d, want %d", name, got, want)

@@ -8,6 +8,9 @@ type Sealed struct {
 	// AnswerBits is the precision to which members round each number of an answer, from
 	// [AnswerBitsMin] to [AnswerBitsMax].
 	AnswerBits int `json:"answer_bits"`
+	// DecodedInput names an input that decode reads as it reads an output. The client keeps it from
+	// encode, so that the members need not return it.
+	DecodedInput string `json:"decoded_input,omitempty"`
 }
 
 const (
@@ -66,5 +69,40 @@ func (m *Manifest) checkSealed() error {
 		return manifestError("loss_bits", "must be 0 for a sealed model, because clients need the "+
 			"weights to check the loss")
 	}
+	return m.checkDecodedInput()
+}
+
+func (m *Manifest) checkDecodedInput() error {
+	const at = "model.sealed.decoded_input"
+
+	name := m.Model.Sealed.DecodedInput
+	_, known := m.DecodedInput()
+	switch {
+	case name == "":
+	case !known:
+		return manifestError(at, "%.80q is not an input", name)
+	case slices.ContainsFunc(m.Outputs, func(o Output) bool { return o.Name == name }):
+		return manifestError(at, "%.80q is also an output; rename one of them", name)
+	case m.Params == ParamsForest:
+		return manifestError(at, "is not allowed for exact trees")
+	}
 	return nil
+}
+
+// DecodedInput returns the input that [Sealed.DecodedInput] names, or false if there is none.
+func (m *Manifest) DecodedInput() (Input, bool) {
+	for _, in := range m.Inputs {
+		if m.IsSealed() && in.Name == m.Model.Sealed.DecodedInput {
+			return in, true
+		}
+	}
+	return Input{}, false
+}
+
+// AddDecodedInput completes the results for decode with the vector of [Manifest.DecodedInput], if
+// there is one. inputs are those that encode has made for the same request.
+func (m *Manifest) AddDecodedInput(results, inputs map[string][]float64) {
+	if in, ok := m.DecodedInput(); ok && results != nil {
+		results[in.Name] = inputs[in.Name]
+	}
 }

@@ -1,11 +1,10 @@
 package about
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -27,59 +26,138 @@ type Request interface {
 // accepts: a number outside an advisory range, an unknown category, missing inputs, or a text that
 // a shipped model cannot read. The sentences quote the request, so they are as private as it is. A
 // nil Section has none.
-func (s *Section) Notices(m *abi.Manifest, r Request) []string {
+func (s *Section) Notices(m *abi.Manifest, r Request) []string { return s.Noticer(m).Notices(r) }
+
+// A Noticer finds the notices of many requests faster than [Section.Notices]. It is safe for
+// concurrent use.
+type Noticer struct {
+	manifest *abi.Manifest
+	// inputs has those of each field, by the public value that selects its keys.
+	inputs       []map[string][]noticedInput
+	warnsMissing bool
+}
+
+type noticedInput struct {
+	Input
+	name string
+	// outside ends the notice for a number outside the range.
+	outside string
+}
+
+// Noticer returns the Noticer for the requests of a manifest. That of a nil Section is nil, and
+// finds no notices.
+func (s *Section) Noticer(m *abi.Manifest) *Noticer {
 	if s == nil {
 		return nil
 	}
-	var notices, missing []string
-	known := s.rules()
+
+	n, known := &Noticer{manifest: m}, s.rules()
+	for _, text := range s.Languages {
+		n.warnsMissing = n.warnsMissing || text.WarnMissing
+	}
+
 	for _, f := range m.Request {
-		if f.Type == abi.FieldText || f.Type == abi.FieldEnum {
-			if text, ok := r.Text(f.Name); !ok {
-				missing = append(missing, f.Name)
-			} else if known[f.Name].unseen(text) {
-				notices = append(notices, unseenNotice(f.Name, fmt.Sprintf("%.80q", text)))
-			} else if english.Guesses(m, text) {
-				notices = append(notices, english.Notice)
-			}
-			continue
+		sets := f.Keys
+		if f.Type != abi.FieldNumbers {
+			sets = map[string][]string{"": {f.Name}}
 		}
-		if f.Type == abi.FieldArray {
-			// One notice stands for the array, because all its elements tend to be off together.
-			if _, given := r.Number(f.Name, "0"); !given {
-				missing = append(missing, f.Name)
-			} else if name, v, found := known[f.Name].firstOutside(f, r.Number); found {
-				notices = append(notices, known[f.Name].outsideNotice(name, v))
-			}
-			continue
-		}
-		for _, key := range keysOf(f, r) {
-			name := cmp.Or(key, f.Name)
-			in := known[name]
-			switch v, ok := r.Number(f.Name, key); {
-			case !ok || in.meansMissing(v):
-				missing = append(missing, name)
-			case len(in.Categories) > 0 && in.unseen(number(v)): // Formatting is slow.
-				notices = append(notices, unseenNotice(name, number(v)))
-			case !in.Contains(v):
-				notices = append(notices, in.outsideNotice(name, v))
+
+		inputs := make(map[string][]noticedInput)
+		for selected, names := range sets {
+			for _, name := range names {
+				in := known[name]
+				limits := strings.TrimSpace(in.Limits() + " " + in.Unit)
+				outside := "outside its usual range of " + limits + ": check the value and its unit"
+				inputs[selected] = append(inputs[selected], noticedInput{in, name, outside})
 			}
 		}
+		n.inputs = append(n.inputs, inputs)
 	}
-	warns := func(t Text) bool { return t.WarnMissing }
-	if missing != nil && slices.ContainsFunc(slices.Collect(maps.Values(s.Languages)), warns) {
-		notices = append(notices, wording.MissingNotice(missing))
-	}
-	return notices
+	return n
 }
 
-// keysOf returns the keys that a request can have in a field of numbers.
-func keysOf(f abi.Field, r Request) []string {
-	if f.Type == abi.FieldNumber || f.Type == abi.FieldBoolean {
-		return []string{""}
+// Notices is [Section.Notices].
+func (n *Noticer) Notices(r Request) []string {
+	if n == nil {
+		return nil
 	}
-	selected, _ := r.Text(f.KeysBy)
-	return f.Keys[selected]
+
+	var found findings
+	for i := range n.manifest.Request {
+		f := &n.manifest.Request[i]
+		selected, _ := r.Text(f.KeysBy)
+		inputs := n.inputs[i][selected]
+
+		switch f.Type {
+		case abi.FieldText, abi.FieldEnum:
+			found.addText(n.manifest, &inputs[0], r)
+		case abi.FieldArray:
+			found.addArray(f, &inputs[0], r)
+		case abi.FieldNumber, abi.FieldBoolean:
+			v, given := r.Number(f.Name, "")
+			found.addNumber(&inputs[0], v, given)
+		case abi.FieldNumbers:
+			found.addNumbers(f, inputs, r)
+		}
+	}
+
+	if found.missing != nil && n.warnsMissing {
+		return append(found.notices, wording.MissingNotice(found.missing))
+	}
+	return found.notices
+}
+
+// findings has the notices about a request's values, and the names of its missing inputs.
+type findings struct{ notices, missing []string }
+
+func (d *findings) addText(m *abi.Manifest, in *noticedInput, r Request) {
+	switch text, given := r.Text(in.name); {
+	case !given:
+		d.missing = append(d.missing, in.name)
+	case in.unseen(text):
+		d.notices = append(d.notices, unseenNotice(in.name, fmt.Sprintf("%.80q", text)))
+	case english.Guesses(m, text):
+		d.notices = append(d.notices, english.Notice)
+	}
+}
+
+// addArray adds at most one notice, because all elements tend to be off together.
+func (d *findings) addArray(f *abi.Field, in *noticedInput, r Request) {
+	if _, given := r.Number(f.Name, "0"); !given {
+		d.missing = append(d.missing, f.Name)
+	} else if name, v, found := in.firstOutside(*f, r.Number); found {
+		d.notices = append(d.notices, in.outsideNotice(name, v))
+	}
+}
+
+// An orderedRequest has the numbers of a field in the order of its keys, with NaN for missing ones.
+type orderedRequest interface{ Numbers(field string) []float64 }
+
+func (d *findings) addNumbers(f *abi.Field, inputs []noticedInput, r Request) {
+	var numbers []float64
+	if ordered, ok := r.(orderedRequest); ok {
+		numbers = ordered.Numbers(f.Name)
+	}
+
+	for i := range inputs {
+		if len(numbers) == len(inputs) {
+			d.addNumber(&inputs[i], numbers[i], !math.IsNaN(numbers[i]))
+		} else {
+			v, given := r.Number(f.Name, inputs[i].name)
+			d.addNumber(&inputs[i], v, given)
+		}
+	}
+}
+
+func (d *findings) addNumber(in *noticedInput, v float64, given bool) {
+	switch {
+	case !given || in.meansMissing(v):
+		d.missing = append(d.missing, in.name)
+	case len(in.Categories) > 0 && in.unseen(number(v)): // Formatting is slow.
+		d.notices = append(d.notices, unseenNotice(in.name, number(v)))
+	case !in.Contains(v):
+		d.notices = append(d.notices, in.outsideNotice(in.name, v))
+	}
 }
 
 func (in Input) unseen(value string) bool {
@@ -90,15 +168,14 @@ func unseenNotice(name, value string) string {
 	return wording.ValueNotice(name, value, "a category that the model was not trained on")
 }
 
-func (in Input) outsideNotice(name string, v float64) string {
-	value := number(v)
+func (in *noticedInput) outsideNotice(name string, v float64) string {
 	if math.Abs(v) == math.MaxFloat64 { // It stands for infinity in a request.
-		value = "infinite"
+		return wording.ValueNotice(name, "infinite", in.outside)
 	}
 
-	limits := strings.TrimSpace(in.Limits() + " " + in.Unit)
-	return wording.ValueNotice(name, value,
-		"outside its usual range of "+limits+": check the value and its unit")
+	var digits [32]byte
+	value := strconv.AppendFloat(digits[:0], v, 'f', -1, 64)
+	return wording.ValueNotice(name, string(value), in.outside)
 }
 
 // Categories returns the values that the model behind an input was trained on, or nil if the

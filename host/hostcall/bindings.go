@@ -95,7 +95,7 @@ func functions() map[string]implementation {
 		"log": callLog, "fail": callFail, "arg": callArg,
 
 		"request_text": callRequestText, "request_number": callRequestNumber,
-		"encode_put": callEncodePut,
+		"request_numbers": callRequestNumbers, "encode_put": callEncodePut,
 
 		"input": callInput, "constant": callConstant, "model": callModel,
 		"add": callAdd, "sub": callSub, "mul": callMul, "mul_plain": callMulPlain,

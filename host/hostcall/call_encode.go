@@ -1,6 +1,7 @@
 package hostcall
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -16,7 +17,7 @@ func callRequestText(c call) int64 {
 	if f.Type != abi.FieldText && f.Type != abi.FieldEnum {
 		return c.refuse(abi.ErrnoType, "field %q is of type %s", f.Name, f.Type)
 	}
-	text, ok := c.encode.request.texts[f.Name]
+	text, ok := c.encode.request.Text(f.Name)
 	if !ok {
 		return -int64(abi.ErrnoAbsent)
 	}
@@ -33,29 +34,84 @@ func callRequestNumber(c call) int64 {
 		return -int64(errno)
 	}
 
-	var known bool
-	switch f.Type {
-	case abi.FieldNumber, abi.FieldBoolean:
-		known = key == ""
-	case abi.FieldNumbers:
-		known = c.hasKey(f, key)
-	case abi.FieldArray:
-		_, known = elementIndex(key, f.Length)
-	default:
-		return c.refuse(abi.ErrnoType, "field %q is of type %s", f.Name, f.Type)
+	numbers, errno := c.numbers(f)
+	if errno != abi.ErrnoNone {
+		return -int64(errno)
 	}
+	v, known := numbers.number(key)
 	if !known {
 		return c.refuse(abi.ErrnoName, "field %q has no key %q", f.Name, key)
 	}
 
-	v, ok := c.encode.request.Number(f.Name, key)
-	if !ok {
+	if math.IsNaN(v) {
 		return -int64(abi.ErrnoAbsent)
 	}
 	if !c.writeU64(c.u32(4), math.Float64bits(v)) {
 		return -int64(abi.ErrnoFault)
 	}
 	return 0
+}
+
+func callRequestNumbers(c call) int64 {
+	f, errno := c.field()
+	if errno != abi.ErrnoNone {
+		return -int64(errno)
+	}
+	numbers, errno := c.numbers(f)
+	if errno != abi.ErrnoNone {
+		return -int64(errno)
+	}
+
+	count := c.u32(5)
+	if count > abi.FieldKeysMax || c.u32(3) > count*(abi.LabelBytesMax+1) {
+		return c.refuse(abi.ErrnoRange, "a call reads at most %d keys of at most %d bytes",
+			abi.FieldKeysMax, abi.LabelBytesMax)
+	}
+	keys, hasKeys := c.bytes(2, 1)
+	out, hasRoom := c.bytes(4, 8)
+	if !hasKeys || !hasRoom {
+		return -int64(abi.ErrnoFault)
+	}
+
+	// If the guest lets the two overlap, it only spoils its own keys.
+	for ; len(out) > 0; out = out[8:] {
+		end := bytes.IndexByte(keys, 0)
+		if end < 0 {
+			break
+		}
+
+		v, known := numbers.number(string(keys[:min(end, abi.LabelBytesMax+1)]))
+		if !known {
+			return c.refuse(abi.ErrnoName, "field %q lacks one of the keys", f.Name)
+		}
+		binary.LittleEndian.PutUint64(out, math.Float64bits(v))
+		keys = keys[end+1:]
+	}
+
+	if len(out) > 0 || len(keys) > 0 {
+		return c.refuse(abi.ErrnoRange, "there must be %d keys, each with a zero byte at its end", count)
+	}
+	return 0
+}
+
+// numbers returns a field of the request whose type has numbers.
+func (c call) numbers(f abi.Field) (*requestField, abi.Errno) {
+	if f.Type == abi.FieldText || f.Type == abi.FieldEnum {
+		c.refuse(abi.ErrnoType, "field %q is of type %s", f.Name, f.Type)
+		return nil, abi.ErrnoType
+	}
+	if given := c.encode.request.field(f.Name); given != nil {
+		return given, abi.ErrnoNone
+	}
+
+	// The zero Request has no fields. A guest may ask for thousands of keys, so they are kept.
+	if c.encode.empty == nil {
+		c.encode.empty = NewSchema(c.manifest).empty(c.args)
+	}
+	if absent := c.encode.empty.field(f.Name); absent != nil {
+		return absent, abi.ErrnoNone
+	}
+	return nil, abi.ErrnoAbsent
 }
 
 // field reads the name of a request field.
@@ -77,17 +133,6 @@ func (c call) field() (abi.Field, abi.Errno) {
 		return abi.Field{}, abi.ErrnoName
 	}
 	return f, abi.ErrnoNone
-}
-
-// hasKey reports whether a numbers field can hold that key. It may have thousands, and a
-// guest may ask for each of them as often.
-func (c call) hasKey(f abi.Field, key string) bool {
-	keys, ok := c.encode.keys[f.Name]
-	if !ok {
-		keys = setOf(keysOf(f, c.args))
-		c.encode.keys[f.Name] = keys
-	}
-	return keys[key]
 }
 
 func callEncodePut(c call) int64 {

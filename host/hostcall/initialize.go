@@ -1,7 +1,6 @@
 package hostcall
 
 import (
-	"crypto/sha3"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -64,9 +63,7 @@ func (r *Run) mayCall(phases abi.Phase, inInitialize bool) bool {
 
 // newWASI returns the world of a run with that seed.
 func newWASI(seed abi.Digest) wasiState {
-	s := sha3.NewSHAKE256()
-	_, _ = s.Write(seed[:]) // it never fails
-	return wasiState{clock: clockStart, step: clockStep, random: s}
+	return wasiState{clock: clockStart, step: clockStep, seed: seed}
 }
 
 // where names what runs, for errors.

@@ -20,18 +20,17 @@ func (m Message) Request() *Request {
 	if m.First {
 		first = 1
 	}
-	return &Request{
-		texts: map[string]string{abi.MessageText: m.Text, abi.MessageRole: m.Role},
-		numbers: map[string][]keyedNumber{
-			abi.MessageFirst: {{value: first}}, abi.MessageSlots: {{value: float64(m.Slots)}},
-		},
-	}
+	return &Request{fields: []requestField{
+		{name: abi.MessageText, Value: Value{Given: true, Text: m.Text}},
+		{name: abi.MessageRole, Value: Value{Given: true, Text: m.Role}},
+		numberField(abi.MessageFirst, first), numberField(abi.MessageSlots, float64(m.Slots)),
+	}}
 }
 
-// Text returns a text or enum field of the request, or false if the request leaves it out.
-func (r *Request) Text(field string) (string, bool) {
-	text, ok := r.texts[field]
-	return text, ok
+func numberField(name string, v float64) requestField {
+	return requestField{
+		name: name, positions: positionsOf([]string{""}), Value: Value{Given: true, Numbers: []float64{v}},
+	}
 }
 
 // messageField returns a field that the host adds to the request of a language Brain.

@@ -57,8 +57,9 @@ const (
 const (
 	sizeByte         = 1
 	sizeNumber       = 8
-	sizeVector       = 8  // address and length of one buffer of fd_write
-	sizeSubscription = 80 // a subscription of poll_oneoff and its event
+	sizeKey          = 100 // a look-up among thousands of keys, and the number that it finds
+	sizeVector       = 8   // address and length of one buffer of fd_write
+	sizeSubscription = 80  // a subscription of poll_oneoff and its event
 )
 
 // Prices returns the table of prices in the order of [Bindings]. The caller owns it.
@@ -105,6 +106,10 @@ func Prices() []Price {
 		{brain, "bound", baseNode, 0, nil},
 		{brain, "diagonals", baseNode, byteCopied, one(3, sizeNumber)},
 		{brain, "forest", baseNode, byteCopied, one(3, sizeNumber)},
+		{
+			brain, "request_numbers", baseCall, byteCopied,
+			[]Length{{1, sizeByte}, {3, sizeByte}, {5, sizeKey}},
+		},
 		{system, "args_get", baseSystem, 0, nil},
 		{system, "args_sizes_get", baseSystem, 0, nil},
 		{system, "environ_get", baseSystem, 0, nil},

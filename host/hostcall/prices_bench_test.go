@@ -24,6 +24,7 @@ func BenchmarkPrices(b *testing.B) {
 		{"short", "request_text", abi.PhaseEncode, []uint64{5, 4, 100, 100}},
 		{"there", "request_number", abi.PhaseEncode, []uint64{10, 1, 12, 1, 100}},
 		{"not there", "request_number", abi.PhaseEncode, []uint64{10, 1, 1, 60, 100}},
+		{"there", "request_numbers", abi.PhaseEncode, []uint64{10, 1, 18, 2, 100, 1}},
 		{"numbers", "encode_put", abi.PhaseEncode, []uint64{14, 1, 0, 1024, 4}},
 		{"not there", "encode_put", abi.PhaseEncode, []uint64{1, 64, 0, 1024, 0}},
 		{"there", "input", abi.PhaseInfer, []uint64{14, 1}},
@@ -59,7 +60,7 @@ func benchmarkCall(b *testing.B, phase abi.Phase, function string, params []uint
 	const callsOfRun = abi.ProgramNodesMax / 2
 	byName := bindings(b)
 	mem := make(memory, 1<<16)
-	copy(mem, "mode note f a x y")
+	copy(mem, "mode note f a x y a")
 	var run *hostcall.Run
 	units, calls := uint64(0), 0
 	for b.Loop() {

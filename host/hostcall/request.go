@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -15,20 +14,48 @@ import (
 // Request is a client's request, checked against a manifest's schema. It is read-only and
 // safe for concurrent use.
 type Request struct {
-	texts   map[string]string        // text and enum fields
-	numbers map[string][]keyedNumber // sorted by key; a number or a Boolean has the one key ""
-	arrays  map[string][]float64     // nil unless the request has an array
-	args    abi.Args
+	// fields are in the manifest's order. Many thousands of requests wait for a block, so they keep
+	// no part of their document, and share the positions of their keys.
+	fields []requestField
 }
 
-// A keyedNumber is a number of a request. Many thousands of requests wait for a block, so they keep
-// neither a map of numbers nor any part of their document: key is the manifest's string.
-type keyedNumber struct {
-	key   string
-	value float64
+// A Value is what a request has in one field.
+type Value struct {
+	// Given is false if the request leaves the field out.
+	Given bool
+	// Text is that of a text or an enum.
+	Text string
+	// Numbers has the one number of a number or a Boolean (1 or 0), the elements of an array, or a
+	// number for each of the manifest's keys. There, NaN stands for a key that is left out.
+	Numbers []float64
 }
 
-func (n keyedNumber) compare(key string) int { return strings.Compare(n.key, key) }
+type requestField struct {
+	name string
+	// positions has the index in Numbers of each key. It is nil for a text or an enum.
+	positions map[string]int
+	Value
+}
+
+// number returns the number of a key, which is NaN if it is left out. It returns false if the field
+// has no such key.
+func (f *requestField) number(key string) (float64, bool) {
+	at, known := f.positions[key]
+	if !known || !f.Given {
+		return math.NaN(), known
+	}
+	return f.Numbers[at], true
+}
+
+// field returns the field of that name, or nil.
+func (r *Request) field(name string) *requestField {
+	for i := range r.fields {
+		if r.fields[i].name == name {
+			return &r.fields[i]
+		}
+	}
+	return nil
+}
 
 // ParseRequest reads a request document of at most [abi.RequestBytesMax] bytes: a JSON
 // object of the schema's fields or, where the schema has one text field and asks for no
@@ -38,7 +65,11 @@ func (n keyedNumber) compare(key string) int { return strings.Compare(n.key, key
 // The document can be saved in any way that package intake reads, and texts get its one form.
 // Unknown and repeated fields, wrong types, numbers that are not finite and values outside
 // the schema are refused with a [*RequestError].
-func ParseRequest(m *abi.Manifest, doc []byte) (*Request, error) {
+func ParseRequest(m *abi.Manifest, doc []byte) (*Request, error) { return NewSchema(m).Parse(doc) }
+
+// Parse is [ParseRequest] for the schema's manifest.
+func (s *Schema) Parse(doc []byte) (*Request, error) {
+	m := s.manifest
 	if len(doc) > abi.RequestBytesMax {
 		return nil, requestError("", "has %d bytes, more than %d", len(doc), abi.RequestBytesMax)
 	}
@@ -46,63 +77,50 @@ func ParseRequest(m *abi.Manifest, doc []byte) (*Request, error) {
 	if err != nil {
 		return nil, requestError("", "%v", err)
 	}
-	values, err := parseDocument(m, text)
+	members, err := parseDocument(m, text)
 	if err != nil {
 		return nil, err
 	}
-	r := &Request{texts: map[string]string{}, numbers: map[string][]keyedNumber{}}
-	for _, name := range sortedNames(values) {
+
+	for _, name := range sortedNames(members) {
 		if _, ok := m.Field(name); !ok {
 			return nil, requestError(name, "is not in the schema, which has %s%s", fieldNames(m),
 				otherReading(m))
 		}
 	}
-	// Public fields first, because they select the keys of others.
-	for _, public := range []bool{true, false} {
-		for _, f := range m.Request {
-			if f.Public != public {
-				continue
-			}
-			if err := r.take(f, values[f.Name]); err != nil {
-				return nil, err
-			}
-		}
-		if public {
-			if r.args, err = r.publicArgs(m); err != nil {
-				return nil, err
-			}
-		}
+	return s.build(func(i int, positions map[string]int) (Value, error) {
+		return members[m.Request[i].Name].forField(&m.Request[i], positions)
+	})
+}
+
+// Text returns a text or enum field of the request, or false if the request leaves it out.
+func (r *Request) Text(field string) (string, bool) {
+	f := r.field(field)
+	if f == nil || f.positions != nil {
+		return "", false
 	}
-	return r, nil
+	return f.Text, f.Given
 }
 
 // Number returns a number of the request: that of a number field or a Boolean (1 or 0), whose key
 // is "", of a key of a numbers field, or of an element of an array, whose key is its index. It
 // returns false for one that the request leaves out.
 func (r *Request) Number(field, key string) (float64, bool) {
-	if elements, ok := r.arrays[field]; ok {
-		i, ok := elementIndex(key, len(elements))
-		if !ok {
-			return 0, false
+	if f := r.field(field); f != nil {
+		if v, _ := f.number(key); !math.IsNaN(v) {
+			return v, true
 		}
-		return elements[i], true
-	}
-
-	numbers := r.numbers[field]
-	if i, ok := slices.BinarySearchFunc(numbers, key, keyedNumber.compare); ok {
-		return numbers[i].value, true
 	}
 	return 0, false
 }
 
-// elementIndex returns the index that a key names in an array of that length. An index has only one
-// spelling, so "01" and "+1" name nothing.
-func elementIndex(key string, length int) (int, bool) {
-	i, err := strconv.ParseUint(key, 10, 16)
-	if err != nil || int(i) >= length || key[0] == '0' && key != "0" {
-		return 0, false
+// Numbers returns the [Value.Numbers] of a field, or nil if the request leaves it out. They must
+// not be changed.
+func (r *Request) Numbers(field string) []float64 {
+	if f := r.field(field); f != nil {
+		return f.Numbers
 	}
-	return int(i), true
+	return nil
 }
 
 // PublicArgs returns the public arguments of a request: its public fields and nothing else. They
@@ -112,7 +130,7 @@ func PublicArgs(m *abi.Manifest, r *Request) (abi.Args, error) { return r.public
 func (r *Request) publicArgs(m *abi.Manifest) (abi.Args, error) {
 	var list []abi.Arg
 	for _, f := range m.PublicFields() {
-		v, ok := r.texts[f.Name]
+		v, ok := r.Text(f.Name)
 		if !ok || !slices.Contains(f.Values, v) {
 			return nil, requestError(f.Name, "is public but missing, or the request belongs to a different "+
 				"schema")
@@ -180,70 +198,43 @@ func plainTextField(m *abi.Manifest) (string, bool) {
 	return name, name != ""
 }
 
-// take checks one field's value and keeps it. It consumes v.numbers.
-func (r *Request) take(f abi.Field, v value) error {
+// forField returns a member as the value of a field. It consumes v.numbers.
+func (v value) forField(f *abi.Field, positions map[string]int) (Value, error) {
 	if v.kind == kindAbsent {
-		if !f.Optional {
-			return requestError(f.Name, "is missing")
-		}
-		return nil
+		return Value{}, nil
 	}
-	want := map[abi.FieldType]valueKind{
-		abi.FieldText: kindText, abi.FieldEnum: kindText, abi.FieldNumber: kindNumber,
-		abi.FieldNumbers: kindNumbers, abi.FieldArray: kindArray, abi.FieldBoolean: kindBoolean,
-	}[f.Type]
-	if v.kind != want {
-		return requestError(f.Name, "is %s; the schema requires %s", v.kind, want)
+	if want := kindOf(f.Type); v.kind != want {
+		return Value{}, requestError(f.Name, "is %s; the schema requires %s", v.kind, want)
 	}
+
+	out := Value{Given: true, Text: v.text}
 	switch f.Type {
-	case abi.FieldText:
-		if len(v.text) > f.MaxBytes {
-			return requestError(f.Name, "has %d bytes, more than %d", len(v.text), f.MaxBytes)
-		}
-		r.texts[f.Name] = strings.Clone(v.text)
-	case abi.FieldEnum:
-		if !slices.Contains(f.Values, v.text) {
-			return requestError(f.Name, "is not one of %s", strings.Join(f.Values, ", "))
-		}
-		r.texts[f.Name] = strings.Clone(v.text)
+	case abi.FieldText, abi.FieldEnum:
 	case abi.FieldNumber, abi.FieldBoolean:
-		r.numbers[f.Name] = []keyedNumber{{value: v.number}}
+		out.Numbers = []float64{v.number}
 	case abi.FieldArray:
-		return r.takeArray(f, v)
+		out.Numbers = slices.Clone(v.elements) // The copy has no spare capacity.
 	case abi.FieldNumbers:
-		numbers := make([]keyedNumber, 0, len(v.numbers))
-		for _, key := range keysOf(f, r.args) {
-			if x, ok := v.numbers[key]; ok {
-				numbers = append(numbers, keyedNumber{key, x})
+		out.Numbers = slices.Repeat([]float64{math.NaN()}, len(positions))
+		for key, x := range v.numbers {
+			if at, known := positions[key]; known {
+				out.Numbers[at] = x
 				delete(v.numbers, key)
 			}
 		}
 		if len(v.numbers) > 0 {
-			return requestError(f.Name+"."+sortedNames(v.numbers)[0], "is not in the schema")
+			return Value{}, requestError(f.Name+"."+sortedNames(v.numbers)[0], "is not in the schema")
 		}
-		slices.SortFunc(numbers, func(a, b keyedNumber) int { return a.compare(b.key) })
-		r.numbers[f.Name] = numbers
 	}
-	return nil
+	return out, nil
 }
 
-func (r *Request) takeArray(f abi.Field, v value) error {
-	if len(v.elements) != f.Length {
-		return requestError(f.Name, "has length %d; the schema requires %d", len(v.elements), f.Length)
-	}
-
-	if r.arrays == nil {
-		r.arrays = make(map[string][]float64)
-	}
-	r.arrays[f.Name] = slices.Clone(v.elements) // The copy has no spare capacity.
-	return nil
-}
-
-// keysOf returns the keys that a numbers field may hold for these public arguments: those
-// under "" if no argument selects them.
-func keysOf(f abi.Field, args abi.Args) []string {
-	v, _ := args.Get(f.KeysBy)
-	return f.Keys[v]
+// kindOf returns the kind of member that a type of field takes.
+func kindOf(t abi.FieldType) valueKind {
+	return map[abi.FieldType]valueKind{
+		abi.FieldText: kindText, abi.FieldEnum: kindText, abi.FieldNumber: kindNumber,
+		abi.FieldNumbers: kindNumbers, abi.FieldArray: kindArray, abi.FieldBoolean: kindBoolean,
+	}[t]
 }
 
 func fieldNames(m *abi.Manifest) string {

@@ -37,8 +37,8 @@ type encodeState struct {
 	request *Request
 	inputs  []abi.Input
 	vectors map[string][]float64
-	// keys are those of the numbers fields that were asked for, to be found in constant time.
-	keys map[string]map[string]bool
+	// empty has the fields that request lacks, once a guest has asked for one.
+	empty *Request
 }
 
 type inferState struct {
@@ -75,10 +75,7 @@ func NewEncode(module abi.Digest, m *abi.Manifest, args abi.Args, req *Request) 
 	if err != nil {
 		return nil, err
 	}
-	r.encode = encodeState{
-		request: req, inputs: m.InputsFor(args), vectors: map[string][]float64{},
-		keys: map[string]map[string]bool{},
-	}
+	r.encode = encodeState{request: req, inputs: m.InputsFor(args), vectors: map[string][]float64{}}
 	return r, nil
 }
 
@@ -111,7 +108,8 @@ func NewInfer(module abi.Digest, m *abi.Manifest, args abi.Args) (*Run, error) {
 
 // NewDecode starts the run of decode for decrypted output vectors: those of the manifest
 // for these arguments, each in its length, every number finite; anything else is
-// [ErrGuest], for the Program that made them was the guest's.
+// [ErrGuest], for the Program that made them was the guest's. They must be completed by
+// [abi.Manifest.AddDecodedInput].
 func NewDecode(
 	module abi.Digest, m *abi.Manifest, args abi.Args, results map[string][]float64,
 ) (*Run, error) {
@@ -120,6 +118,9 @@ func NewDecode(
 		return nil, err
 	}
 	outputs := m.OutputsFor(args)
+	if in, ok := m.DecodedInput(); ok {
+		outputs = append(outputs, abi.Output{Name: in.Name, Length: in.Length})
+	}
 	if len(outputs) != len(results) {
 		return nil, fmt.Errorf("%w: %d results, the manifest has %d", ErrGuest, len(results),
 			len(outputs))
@@ -139,9 +140,7 @@ func NewDecode(
 var ErrNoRequest = fmt.Errorf("%w: decode reads the request, which a detached task lacks", ErrGuest)
 
 // SetRequest lets decode read the request that encode had.
-func (r *Run) SetRequest(req *Request) {
-	r.encode.request, r.encode.keys = req, map[string]map[string]bool{}
-}
+func (r *Run) SetRequest(req *Request) { r.encode.request = req }
 
 func newRun(phase abi.Phase, module abi.Digest, m *abi.Manifest, args abi.Args) (*Run, error) {
 	if !slices.ContainsFunc(m.Combinations(), args.Equal) {

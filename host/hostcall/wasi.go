@@ -3,6 +3,8 @@ package hostcall
 import (
 	"crypto/sha3"
 	"encoding/binary"
+
+	"github.com/cerberus-host/cerberus/abi"
 )
 
 // Error numbers of wasi_snapshot_preview1, as far as the shim gives them.
@@ -39,8 +41,10 @@ const (
 // wasiState is the world that a guest sees: a clock and random bytes, both fixed by the
 // run's seed.
 type wasiState struct {
-	clock  uint64
-	step   uint64
+	clock uint64
+	step  uint64
+	seed  abi.Digest
+	// random is nil until the guest asks for random bytes, which few runs do.
 	random *sha3.SHAKE
 }
 
@@ -88,6 +92,10 @@ func wasiRandom(c call) int64 {
 	buf, ok := c.bytes(0, 1)
 	if !ok {
 		return wasiFault
+	}
+	if c.wasi.random == nil {
+		c.wasi.random = sha3.NewSHAKE256()
+		_, _ = c.wasi.random.Write(c.wasi.seed[:]) // it never fails
 	}
 	if _, err := c.wasi.random.Read(buf); err != nil {
 		return wasiNotSupported // a sponge has no end

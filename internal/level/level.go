@@ -115,4 +115,8 @@ const (
 	TypedRequests = 8
 	// KeptVersions allows a Brain to keep earlier versions in service, and to retire a single one.
 	KeptVersions = 8
+	// RequestNumbers allows modules that import the host function "request_numbers".
+	RequestNumbers = 8
+	// DecodedInputs allows sealed Brains whose decode reads one of their inputs.
+	DecodedInputs = 8
 )

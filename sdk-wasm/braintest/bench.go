@@ -138,6 +138,7 @@ func (b *Bench) Trace(request []byte) (*Trace, error) {
 	if t.Outputs, err = fhe.EvalRequest(t.Program, b.model, t.Inputs, declared); err != nil {
 		return nil, fmt.Errorf("clear twin: %w", err)
 	}
+	b.manifest.AddDecodedInput(t.Outputs, t.Inputs)
 	if run, err = hostcall.NewDecode(b.module, b.manifest, t.Args, t.Outputs); err != nil {
 		return nil, err
 	}

@@ -322,6 +322,18 @@ int64_t cerberus1_forest(int64_t x,
                          int32_t count,
                          int32_t score);
 
+// Callable in encode, decode. Reads several numbers of one field, as request_number reads
+// one. Each key ends with a zero byte, and buf_cap is the number of keys, at most 4096.
+// Writes one f64 for each key, which is NaN if the request leaves that number out. Returns
+// 0. A module that imports it needs cluster level 8. Errors: fault, name, type, range.
+BRAIN_IMPORT(request_numbers)
+int32_t cerberus1_request_numbers(const char *name,
+                                  int32_t name_len,
+                                  const char *keys,
+                                  int32_t keys_len,
+                                  double *buf,
+                                  int32_t buf_cap);
+
 // End of what is generated.
 
 // What an author writes.

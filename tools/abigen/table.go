@@ -51,7 +51,7 @@ type row struct {
 // not hold bytes.
 func element(function, param string) string {
 	switch function + "." + param {
-	case "encode_put.values", "result.buf":
+	case "encode_put.values", "result.buf", "request_numbers.buf":
 		return "float64"
 	case "constant.values", "diagonals.offsets", "forest.shape":
 		return "int64"

@@ -27,6 +27,14 @@ impl Request {
         let result = host::request_number(field, key, &mut number);
         Ok(optional(check("request_number", field, result))?.map(|_| number))
     }
+
+    /// Reads up to 4096 numbers of a field in one call. Each key in `keys` ends with a zero byte,
+    /// and `out` has an element for each. A number that the request leaves out becomes NaN. A
+    /// module that calls it needs cluster level 8.
+    pub fn numbers_in(&self, field: &str, keys: &str, out: &mut [f64]) -> Result<(), HostError> {
+        let result = host::request_numbers(field, keys, out);
+        check("request_numbers", field, result).map(|_| ())
+    }
 }
 
 /// The input vectors. Their names, lengths and bounds come from the manifest; every element starts

@@ -68,6 +68,19 @@ pub fn request_number(name: &str, key: &str, out: &mut f64) -> i32 {
     })
 }
 
+pub fn request_numbers(name: &str, keys: &str, buf: &mut [f64]) -> i32 {
+    with(|run| {
+        if keys.matches('\0').count() != buf.len() {
+            return Err(Errno::Range);
+        }
+        for (key, out) in keys.split('\0').zip(buf) {
+            let number = run.numbers.get(&(name.into(), key.into()));
+            *out = number.copied().unwrap_or(f64::NAN);
+        }
+        Ok(0)
+    })
+}
+
 pub fn encode_put(name: &str, offset: i32, values: &[f64]) -> i32 {
     with(|run| {
         let input = run.inputs.get_mut(name).ok_or(Errno::Name)?;

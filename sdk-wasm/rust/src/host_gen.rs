@@ -64,6 +64,14 @@ mod import {
             length: i32,
         ) -> i64;
         pub fn forest(x: i64, table: i64, shape_ptr: *const i64, count: i32, score: i32) -> i64;
+        pub fn request_numbers(
+            name_ptr: *const u8,
+            name_len: i32,
+            keys_ptr: *const u8,
+            keys_len: i32,
+            buf_ptr: *mut f64,
+            buf_cap: i32,
+        ) -> i32;
     }
 }
 
@@ -370,4 +378,21 @@ pub fn diagonals(
 /// Errors: fault, handle, type, range, limit.
 pub fn forest(x: i64, table: i64, shape: &[i64], score: i32) -> i64 {
     unsafe { import::forest(x, table, shape.as_ptr(), shape.len() as i32, score) }
+}
+
+/// Callable in encode, decode. Reads several numbers of one field, as request_number reads
+/// one. Each key ends with a zero byte, and buf_cap is the number of keys, at most 4096.
+/// Writes one f64 for each key, which is NaN if the request leaves that number out. Returns
+/// 0. A module that imports it needs cluster level 8. Errors: fault, name, type, range.
+pub fn request_numbers(name: &str, keys: &str, buf: &mut [f64]) -> i32 {
+    unsafe {
+        import::request_numbers(
+            name.as_ptr(),
+            name.len() as i32,
+            keys.as_ptr(),
+            keys.len() as i32,
+            buf.as_mut_ptr(),
+            buf.len() as i32,
+        )
+    }
 }
