@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -120,6 +121,10 @@ type Brain struct {
 	model    fhe.Model
 	// recipe returns nil unless the module is an imported model with a guest of this program.
 	recipe func() *recipe.Recipe
+	// loadTableGuest, if not nil, returns the module that replaces sandbox for the rows of tables.
+	loadTableGuest func(context.Context) (*runtime.Module, error)
+	// form caches [Brain.requestForm].
+	form atomic.Pointer[requestForm]
 	// language is nil unless this is a language Brain, which has no model above and no plans.
 	language *languageBrain
 	// sealed is nil unless this is a sealed Brain, which has no model above and no info.

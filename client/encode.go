@@ -71,17 +71,20 @@ func (b *Brain) encodeAll(
 			if i > 0 && i%rowsPerEvent == 0 {
 				b.client.event(ctx, Event{Phase: "encode", Done: int64(i), Total: int64(len(list))})
 			}
-			list[i] = &encoded{
-				derived: d, args: args, local: local, notices: b.texts.Notices(b.manifest, req),
-				notGiven: b.notGiven(req), budgets: budgets,
-			}
-			list[i].notices = append(list[i].notices, b.outdatedNotices(list[i].notGiven)...)
+			list[i] = &encoded{derived: d, args: args, local: local, budgets: budgets}
+			b.noteRequest(req, list[i])
 			if err = b.encodeOne(ctx, s, req, list[i]); err != nil {
 				return
 			}
 		}
 	})
 	return list, err
+}
+
+// noteRequest sets the notices of a request, and the values that it leaves out.
+func (b *Brain) noteRequest(req *hostcall.Request, enc *encoded) {
+	enc.notGiven = b.notGiven(req)
+	enc.notices = append(b.requestForm().noticer.Notices(req), b.outdatedNotices(enc.notGiven)...)
 }
 
 // encodeOne sets the inputs, or the reason for the refusal. It returns an error only if ctx has
@@ -174,43 +177,59 @@ func (b *Brain) decodeAll(
 	ctx context.Context, questions []*encoded, values []scores, e evidence,
 ) []Reply {
 	b.client.event(ctx, Event{Phase: "decode"})
-	first, list := questions[0], make([]Reply, len(questions))
+	first := questions[0]
+	budgets := cmp.Or(first.budgets, first.pace)
 	e = b.prepareEvidence(ctx, first, e)
-	of, groups := b.decodeSeries(first.args, len(questions), e), len(b.ReasonGroups())
-	b.paced(ctx, cmp.Or(first.budgets, first.pace), of, func(s *share) {
+
+	of := b.decodeSeries(first.args, len(questions), e)
+	if budgets.Shared { // These budgets were calibrated with the precision.
+		of.extra, of.errorRuns = 0, 0
+	}
+
+	var list []Reply
+	b.paced(ctx, budgets, of, func(s *share) {
 		if e.read != nil {
 			e.read()
 		}
-
-		for i, enc := range questions {
-			if enc.refused == nil {
-				enc.refused = b.checkTolerance(enc, values[i], e)
-			}
-			if b.Unchecked() {
-				enc.notices = append(enc.notices, uncheckedNotice)
-			}
-			if enc.refused != nil && e.read != nil {
-				// A member can cause the refusal. Without a run, it would leave a shared instance cold,
-				// which shows in the time of the next row.
-				_, _ = s.decode(ctx, enc, values[i], nil)
-			}
-			list[i].Answer, list[i].Err = s.decode(ctx, enc, values[i], enc.refused)
-			list[i].Err = noAnswer(list[i].Err)
-		}
-		for i, enc := range questions {
-			if list[i].Err == nil {
-				list[i].Precision = s.precision(ctx, enc, e, values[i], list[i].Answer)
-			}
-			if list[i].Err == nil && groups > 0 {
-				list[i].Reasons = reasonsOf(b.texts.Reasons, values[i], e.rounding)
-			}
-			if notice := b.labelNotice(list[i].Precision); notice != "" {
-				enc.notices = append(enc.notices, notice)
-			}
-			enc.notices = append(enc.notices, b.guessNotices(values[i])...)
-			list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
-		}
+		list = s.replies(ctx, questions, values, e)
 	})
+	return list
+}
+
+// replies is the padded work of [Brain.decodeAll].
+func (s *share) replies(
+	ctx context.Context, questions []*encoded, values []scores, e evidence,
+) []Reply {
+	b, list := s.brain, make([]Reply, len(questions))
+	reasons := len(b.ReasonGroups()) > 0
+	for i, enc := range questions {
+		if enc.refused == nil {
+			enc.refused = b.checkTolerance(enc, values[i], e)
+		}
+		if b.Unchecked() {
+			enc.notices = append(enc.notices, uncheckedNotice)
+		}
+		if enc.refused != nil && e.read != nil {
+			// A member can cause the refusal. Without a run, it would leave a shared instance cold,
+			// which shows in the time of the next row.
+			_, _ = s.decode(ctx, enc, values[i], nil)
+		}
+		list[i].Answer, list[i].Err = s.decode(ctx, enc, values[i], enc.refused)
+		list[i].Err = noAnswer(list[i].Err)
+	}
+	for i, enc := range questions {
+		if list[i].Err == nil {
+			list[i].Precision = s.precision(ctx, enc, e, values[i], list[i].Answer)
+		}
+		if list[i].Err == nil && reasons {
+			list[i].Reasons = reasonsOf(b.texts.Reasons, values[i], e.rounding)
+		}
+		if notice := b.labelNotice(list[i].Precision); notice != "" {
+			enc.notices = append(enc.notices, notice)
+		}
+		enc.notices = append(enc.notices, b.guessNotices(values[i])...)
+		list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
+	}
 	return list
 }
 

@@ -1,10 +1,12 @@
 package client
 
 import (
-	"cmp"
 	"fmt"
+	"math"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
@@ -39,14 +41,18 @@ func (b *Brain) notGiven(req *hostcall.Request) *NotGiven {
 	if b.manifest.IsLanguage() { // its optional fields are settings
 		return nil
 	}
-	n := new(NotGiven)
+
+	var n NotGiven
 	count := func(name string, given bool) {
 		if n.Of++; !given {
 			n.Names = append(n.Names, name)
 		}
 	}
-	for _, f := range b.manifest.Request {
-		keys := []string{""}
+
+	codes := b.requestForm().missingCodes
+	for i := range b.manifest.Request {
+		f := &b.manifest.Request[i]
+		names, numbers := []string{f.Name}, req.Numbers(f.Name)
 		switch {
 		case f.Public:
 			continue
@@ -55,35 +61,38 @@ func (b *Brain) notGiven(req *hostcall.Request) *NotGiven {
 			count(f.Name, given)
 			continue
 		case f.Type == abi.FieldArray: // It is given or left out as a whole.
-			_, given := req.Number(f.Name, "0")
-			count(f.Name, given)
+			count(f.Name, numbers != nil)
 			continue
 		case f.Type == abi.FieldNumbers:
 			selected, _ := req.Text(f.KeysBy)
-			keys = f.Keys[selected]
+			names = f.Keys[selected]
 		}
-		for _, key := range keys {
-			name := cmp.Or(key, f.Name)
-			v, given := req.Number(f.Name, key)
-			count(name, given && !b.meansMissing(name, v))
+
+		for k, name := range names {
+			given := k < len(numbers) && !math.IsNaN(numbers[k])
+			count(name, given && !slices.Contains(codes[name], float32(numbers[k])))
 		}
 	}
+
 	if n.Names == nil {
 		return nil
 	}
-	return n
+	return new(n)
 }
 
-// meansMissing reports whether v is the code, such as -1, with which the model's training data
-// marked an input as missing. It compares float32s, as models do.
-func (b *Brain) meansMissing(input string, v float64) bool {
-	if b.texts == nil {
-		return false
+// missingCodesOf returns [requestForm.missingCodes].
+func missingCodesOf(texts *about.Section) map[string][]float32 {
+	if texts == nil {
+		return nil
 	}
-	for _, text := range b.texts.Languages {
-		if code := text.Inputs[input].Missing; code != nil && float32(v) == float32(*code) {
-			return true
+
+	codes := make(map[string][]float32)
+	for _, text := range texts.Languages {
+		for name, in := range text.Inputs {
+			if in.Missing != nil {
+				codes[name] = append(codes[name], float32(*in.Missing))
+			}
 		}
 	}
-	return false
+	return codes
 }

@@ -20,9 +20,9 @@ import (
 const (
 	// paddingDecay is the number of questions after which the padding level falls by one.
 	paddingDecay = 32
-	// paddingLevelMax bounds a stored level. It stretches the shortest budget, a millisecond, beyond
-	// the sandbox's default timeout.
-	paddingLevelMax = 14
+	// paddingLevelMax bounds a stored level. It stretches the shortest budget, quoteRoom, beyond the
+	// sandbox's default timeout.
+	paddingLevelMax = 15
 
 	paddingFolder = "cache/padding/"
 )

@@ -14,7 +14,7 @@ func (b *Brain) Notices(request []byte) []string {
 	if err != nil {
 		return nil
 	}
-	return b.texts.Notices(b.manifest, req)
+	return b.requestForm().noticer.Notices(req)
 }
 
 // checkRanges refuses a request with a number outside the Brain's ranges, such as one in the wrong

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -15,19 +16,43 @@ import (
 	"github.com/cerberus-host/cerberus/internal/wording"
 )
 
+// A requestForm has what all requests of a Brain share.
+type requestForm struct {
+	schema  *hostcall.Schema
+	noticer *about.Noticer
+	// missingCodes has the numbers, such as -1, with which the model's training data marked an input
+	// as missing. They are float32s, because models compare those.
+	missingCodes map[string][]float32
+}
+
+// requestForm returns the form of the Brain's requests, which is made at its first use.
+func (b *Brain) requestForm() *requestForm {
+	if form := b.form.Load(); form != nil {
+		return form
+	}
+
+	form := &requestForm{
+		schema: hostcall.NewSchema(b.manifest), noticer: b.texts.Noticer(b.manifest),
+		missingCodes: missingCodesOf(b.texts),
+	}
+	b.form.Store(form)
+	return form
+}
+
 // parse parses a request in any supported format, and extracts its public arguments.
 func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 	request, err := rows.Pictures(request, b.manifest, b.texts)
 	if err != nil {
 		return nil, nil, invalidInput(err)
 	}
-	req, err := hostcall.ParseRequest(b.manifest, request)
+	schema := b.requestForm().schema
+	req, err := schema.Parse(request)
 	if err != nil || rows.HasUnknownCategory(req, b.manifest, b.texts) {
 		loose, failed := rows.Loosen(request, b.manifest, b.texts)
 		e, invalid := errors.AsType[*ingest.InputError](failed)
 		switch {
 		case failed == nil:
-			req, err = hostcall.ParseRequest(b.manifest, loose)
+			req, err = schema.Parse(loose)
 		case err != nil && invalid && e.Code == rows.CodeDuplicateColumn:
 			problem := fmt.Sprintf("is given twice, as %.80q and %.80q; remove one", e.Values["other"],
 				e.Values["name"])
@@ -40,6 +65,11 @@ func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 	if err != nil {
 		return nil, nil, requestProblem(fmt.Errorf("%w: %w", ErrUsage, err))
 	}
+	return b.checkParsed(req)
+}
+
+// checkParsed checks the ranges of a request, and returns it with its public arguments.
+func (b *Brain) checkParsed(req *hostcall.Request) (*hostcall.Request, abi.Args, error) {
 	if err := b.checkRanges(req); err != nil {
 		return nil, nil, err
 	}
@@ -75,7 +105,8 @@ func (b *Brain) PublicArguments(request []byte) (abi.Args, error) {
 func (b *Brain) encodeError(err error, notices ...string) error {
 	const noticesMax = 3
 	if declined, ok := errors.AsType[*hostcall.DeclinedError](err); ok {
-		notices = slices.DeleteFunc(slices.Clone(notices), wording.IsMissingNotice)
+		notices = slices.Clone(notices[:min(len(notices), noticesMax+1)])
+		notices = slices.DeleteFunc(notices, wording.IsMissingNotice)
 		projected := b.manifest.StatesErrors() && !stated.AgainstFormula(b.manifest)
 		if projected && len(notices) > 0 { // They name the columns of a distant row.
 			return requestProblem(fmt.Errorf("%w: %w; %s", ErrUsage, declined,

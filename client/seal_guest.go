@@ -89,6 +89,7 @@ func (s *sealedBatch) Decode(ctx context.Context, result codec.Scores) ([]any, e
 		for i, row := range s.rows[:result.Count] {
 			var refusal error
 			values[i], refusal = result.Row(i)
+			b.manifest.AddDecodedInput(values[i], row.inputs)
 			row.refused = cmp.Or(row.refused, refusal, b.checkScores(values[i], result.Errors))
 		}
 	}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -63,6 +64,9 @@ type pace struct {
 	Errors budget `json:"errors,omitzero"`
 	// Shared means that the runs of a series share an instance: see timing_table.go.
 	Shared bool `json:"shared,omitempty"`
+
+	// guest is the module that the budgets are for, if that is not [Brain.sandbox].
+	guest *runtime.Module
 }
 
 // budget is the gas limit and the padded CPU time of one entry point.
@@ -120,14 +124,11 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	}
 	further := of.count - 1
 	total := limit.Guest + limit.Around + time.Duration(further)*limit.Again
-	room := againRoom
-	if p.Shared {
-		room = tableRoom
-	}
-	total += time.Duration(of.extra) * max(limit.Again-room, 0)
-	total += time.Duration(of.errorRuns) * max(p.Errors.Again-room, 0)
+	total += time.Duration(of.extra) * max(limit.Again-againRoom, 0)
+	total += time.Duration(of.errorRuns) * max(p.Errors.Again-againRoom, 0)
+	guest := cmp.Or(p.guest, b.sandbox)
 	s := &share{
-		brain: b, module: b.sandbox, shared: p.Shared, each: limit.Gas, eachErrorRun: p.Errors.Gas,
+		brain: b, module: guest, shared: p.Shared, each: limit.Gas, eachErrorRun: p.Errors.Gas,
 		left: limit.Gas + uint64(further+of.extra)*limit.GasAgain +
 			uint64(of.errorRuns)*p.Errors.GasAgain,
 	}
@@ -142,7 +143,7 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 		s.left = uint64(of.count+of.extra)*s.each + uint64(of.errorRuns)*s.eachErrorRun
 		s.restart = func() {
 			s.module.EndSeries(ctx)
-			s.module = b.sandbox.BeginSeries()
+			s.module = guest.BeginSeries()
 		}
 	}
 	level := b.client.loadPadding(name).level()
@@ -152,14 +153,14 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	work := b.client.effort()
 	if p.Shared {
 		var warm bool
-		if s.module, warm = pool.get(b.sandbox, of.phase); warm && limit.Warm > 0 {
-			total = warmRoom + time.Duration(of.count+min(of.extra, of.count))*limit.Warm
+		if s.module, warm = pool.get(guest, of.phase); warm && limit.Warm > 0 {
+			total = b.warmRoomFor(of) + time.Duration(of.count)*limit.Warm
 		} else if limit.Warm > 0 && limit.Warm < limit.Again {
 			// The first runs warm the instance, as they do in calibration.
 			total -= time.Duration(max(0, of.count-tableRuns)) * (limit.Again - limit.Warm)
 		}
 		runs(s)
-		pool.put(ctx, b.sandbox, of.phase, s.module)
+		pool.put(ctx, guest, of.phase, s.module)
 	} else {
 		runs(s)
 	}
@@ -280,44 +281,42 @@ func (b *Brain) cachedPace(name string) (*pace, error) {
 // ignores the module's results, but fails if a run was interrupted: the gas of such a run depends
 // on the load.
 func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
-	var interrupted error
-	note := func(_ any, err error) {
-		if errors.Is(err, runtime.ErrDeadline) || errors.Is(err, runtime.ErrClosed) {
-			interrupted = err
-		}
-	}
+	var c calibration
 	decodeZeros := b.zeroDecoder(ctx, args)
-	decode := func(m *runtime.Module) { note(decodeZeros(m)) }
-	measure := b.measure
-	if p.Shared {
-		measure = func(run func(*runtime.Module), _ time.Duration) budget {
-			return b.measureShared(ctx, run)
-		}
-	} else {
-		measure(decode, 0) // a module's first run does work that later ones skip
+	decode := func(m *runtime.Module) { c.note(decodeZeros(m)) }
+	b.measure(decode, 0) // a module's first run does work that later ones skip
+	p.Decode.cover(b.measure(decode, decodeRoom))
+	if b.manifest.Answer.Errors != "" {
+		b.calibrateErrors(ctx, args, p, c.note)
 	}
-	p.Decode.cover(measure(decode, decodeRoom))
-	if b.manifest.Answer.Errors != "" && !p.Shared {
-		b.calibrateErrors(ctx, args, p, note)
-	}
+
 	for _, text := range []func(int) string{numberedWords, commonWords} {
 		req, size, err := b.syntheticRequest(args, text)
 		if err != nil {
 			return err
 		}
-		encode := func(m *runtime.Module) {
-			note(m.RunEncode(ctx, args, req))
-			if p.Shared { // These are a small part of a single run's budget only.
-				_, _ = b.texts.Notices(b.manifest, req), b.notGiven(req)
-			}
-		}
-		p.Encode.cover(measure(encode, encodeRoom+requestRoom*time.Duration(size)))
+		encode := func(m *runtime.Module) { c.note(m.RunEncode(ctx, args, req)) }
+		p.Encode.cover(b.measure(encode, encodeRoom+requestRoom*time.Duration(size)))
 	}
+	return c.err(ctx)
+}
+
+// A calibration records whether one of its runs was interrupted.
+type calibration struct{ interrupted error }
+
+// note takes the results of a run.
+func (c *calibration) note(_ any, err error) {
+	if errors.Is(err, runtime.ErrDeadline) || errors.Is(err, runtime.ErrClosed) {
+		c.interrupted = err
+	}
+}
+
+func (c *calibration) err(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("calibrate the module's budgets: %w", err)
 	}
-	if interrupted != nil {
-		return sandboxError("calibrate the module's budgets", interrupted)
+	if c.interrupted != nil {
+		return sandboxError("calibrate the module's budgets", c.interrupted)
 	}
 	return nil
 }
@@ -329,6 +328,9 @@ func (b *Brain) zeroDecoder(
 	zeros := make(scores)
 	for _, o := range b.manifest.OutputsFor(args) {
 		zeros[o.Name] = make([]float64, o.Length)
+	}
+	if in, ok := b.manifest.DecodedInput(); ok {
+		zeros[in.Name] = make([]float64, in.Length)
 	}
 	req, _, _ := b.syntheticRequest(args, numberedWords) // Calibration reports its error.
 	return func(m *runtime.Module) (Answer, error) {
@@ -348,7 +350,7 @@ func (b *Brain) syntheticRequest(
 	if err != nil {
 		return nil, 0, fmt.Errorf("generate a synthetic request: %w", err)
 	}
-	req, err := hostcall.ParseRequest(b.manifest, doc)
+	req, err := b.requestForm().schema.Parse(doc)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: generate a synthetic request: %w", ErrRefused, err)
 	}

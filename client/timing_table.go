@@ -3,16 +3,12 @@ package client
 import (
 	"cmp"
 	"context"
-	"math"
-	goruntime "runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/recipe"
-	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 )
 
 // Restoring an instance takes longer than an imported model needs for a row. The guests of this
@@ -29,33 +25,16 @@ const (
 	collectRoom = 10 * time.Millisecond
 	// warmRoom replaces it in an instance that earlier series have used.
 	warmRoom = 2 * time.Millisecond
-	// Calibration ends after tableRuns runs, or earlier if they have used tableGas.
-	tableRuns, tableGas = 256, 1 << 30
+	// quoteRoom replaces warmRoom for a single row of exact trees, whose caller waits for it.
+	quoteRoom = 500 * time.Microsecond
 )
 
-// lazyRecipe returns the value of [Brain.recipe] for a module.
-func lazyRecipe(module []byte) func() *recipe.Recipe {
-	return sync.OnceValue(func() *recipe.Recipe {
-		if taken := pack.Take(module); taken != nil && !taken.Guest.IsZero() {
-			return taken.Recipe
-		}
-		return nil
-	})
-}
-
-// loadGuest loads a module into the sandbox, or for a sealed forest its [pack.Taken.Fastest].
-func (b *Brain) loadGuest(ctx context.Context, module []byte) (err error) {
-	b.recipe, b.tables = lazyRecipe(module), make(map[string]*pace)
-	if b.sealed != nil && b.manifest.Params == abi.ParamsForest {
-		if taken := pack.Take(module); taken != nil && !taken.Guest.IsZero() {
-			b.recipe = func() *recipe.Recipe { return taken.Recipe }
-			if module, err = taken.Fastest(module); err != nil {
-				return err
-			}
-		}
+// warmRoomFor returns the room of a series in a warm instance.
+func (b *Brain) warmRoomFor(of series) time.Duration {
+	if of.count == 1 && b.manifest.Params == abi.ParamsForest {
+		return quoteRoom
 	}
-	b.sandbox, err = b.client.sandbox.Load(ctx, module)
-	return err
+	return warmRoom
 }
 
 // budgetsFor returns the budgets for encoding and decoding some rows.
@@ -73,50 +52,34 @@ func (b *Brain) budgetsFor(
 	if p := b.tables[args.String()]; p != nil || b.recipe() == nil {
 		return cmp.Or(p, d.pace), nil
 	}
-	p, err := b.dailyPace(b.paceName(args)+".table", func() (*pace, error) {
-		p := &pace{Encode: d.pace.Encode.firstOfTable(), Decode: d.pace.Decode.firstOfTable()}
-		p.Shared = true
-		return p, b.calibrate(ctx, args, p)
-	})
-	if err == nil {
-		b.tables[args.String()] = p
+
+	guest := b.sandbox
+	if b.loadTableGuest != nil {
+		var err error
+		if guest, err = b.loadTableGuest(ctx); err != nil {
+			return nil, sandboxError("load module", err)
+		}
 	}
-	return p, err
+
+	// Other releases may use the same store, with other guests.
+	name := b.planName(planKey{args: args.String()}) + "-" + guest.Digest().Short() + ".table"
+	p, err := b.dailyPace(name, func() (*pace, error) {
+		p := &pace{Encode: d.pace.Encode.firstOfTable(), Decode: d.pace.Decode.firstOfTable()}
+		p.Shared, p.guest = true, guest
+		return p, b.calibrateTable(ctx, d, args, p)
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	p.guest = guest
+	b.tables[args.String()] = p
+	return p, nil
 }
 
 // firstOfTable returns the part of a table's budget that does not grow with its rows.
 func (l *budget) firstOfTable() budget {
 	return budget{Guest: l.Guest + collectRoom, Around: l.Around, Gas: l.Gas + gasFor(collectRoom)}
-}
-
-// measureShared returns the budget that each run adds to a series in one instance. It takes the
-// mean of many runs, so that garbage collection counts.
-func (b *Brain) measureShared(ctx context.Context, run func(*runtime.Module)) (l budget) {
-	goruntime.LockOSThread()
-	defer goruntime.UnlockOSThread()
-	b.sandbox.Series(ctx, func(m *runtime.Module) {
-		run(m) // it parses the recipe
-		var gas, began uint64
-		m = m.Supervised(func(used uint64) (uint64, error) {
-			began = min(began, used)
-			return math.MaxUint64, nil
-		}).Observed(func(r runtime.Report) { gas += r.Gas - min(began, r.Gas) })
-		work, runs := b.client.effort(), 0
-		for ; runs < tableRuns && gas < tableGas; runs++ {
-			began = math.MaxUint64
-			run(m)
-		}
-		l.Again = 2*work.spent(gas)/time.Duration(runs) + tableRoom
-		l.GasAgain = gasFactor*gas/uint64(runs) + gasFor(tableRoom)
-		// The guest's heap has now grown to its size.
-		work, gas = b.client.effort(), 0
-		for range runs {
-			began = math.MaxUint64
-			run(m)
-		}
-		l.Warm = 2 * work.spent(gas) / time.Duration(runs)
-	})
-	return l
 }
 
 // A warmPool keeps the instances of a stream between its series, because making an instance and

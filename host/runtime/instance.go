@@ -25,6 +25,9 @@ type instance struct {
 	globals    []api.MutableGlobal
 	// uses counts the runs that ended well.
 	uses int
+	// entries has the entry points while a series holds the instance, and is otherwise nil. Each
+	// keeps its call stack, with data of the last run.
+	entries map[string]api.Function
 }
 
 // instantiate makes an instance in which nothing has run yet.
@@ -60,10 +63,18 @@ func (p *program) instantiate(ctx context.Context) (*instance, error) {
 // close frees the instance. That its module may be closed already is no error.
 func (i *instance) close(ctx context.Context) { _ = i.module.Close(context.WithoutCancel(ctx)) }
 
-// call runs an export of type () -> (). Its stack is its own, so nothing of it is left for
-// the next call.
+// call runs an export of type () -> (). Outside of a series its stack is its own, so nothing of it
+// is left for the next call.
 func (i *instance) call(ctx context.Context, export string) error {
-	_, err := i.module.ExportedFunction(export).Call(ctx)
+	f := i.entries[export]
+	if f == nil {
+		f = i.module.ExportedFunction(export)
+		if i.entries != nil {
+			i.entries[export] = f
+		}
+	}
+
+	_, err := f.Call(ctx)
 	return err
 }
 

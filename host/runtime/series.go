@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/tetratelabs/wazero/api"
+
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
@@ -59,6 +61,7 @@ func (m *Module) EndSeries(ctx context.Context) {
 func (m *Module) releaseShared(ctx context.Context) {
 	s := m.series
 	if s.instance != nil {
+		s.instance.entries = nil
 		m.retire(ctx, s.entry, s.instance, !s.broken)
 		m.runtime.cache.release(s.entry)
 	}
@@ -77,6 +80,7 @@ func (i *instance) halfFull() bool {
 // hold keeps the instance of the first run, which is about to enter the guest.
 func (s *series) hold(cache *compiledCache, e *entry, i *instance, c *call) {
 	cache.pinAgain(e)
+	i.entries = make(map[string]api.Function)
 	s.entry, s.instance, s.gas, s.done = e, i, c.gauge.base, c.done
 }
 

@@ -1,6 +1,7 @@
 package stated
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -87,7 +88,8 @@ func SealedCorners(outputs []abi.Output) (list []Corner) {
 
 // Moved returns the plain scores at a corner.
 func Moved(outputs []abi.Output, plain Scores, bounds map[string]float64, up Corner) Scores {
-	out, at := make(Scores, len(outputs)), 0
+	out, at := make(Scores, len(plain)), 0
+	maps.Copy(out, plain) // A decoded input is exact.
 	for _, o := range outputs {
 		row := slices.Clone(plain[o.Name])
 		for i := range row {

@@ -114,6 +114,9 @@ func (d *decoding) output(l recipe.Line, name string) int {
 			return o.Length
 		}
 	}
+	if in, ok := d.manifest.DecodedInput(); ok && in.Name == name {
+		return in.Length
+	}
 	d.wrongf(l, "the manifest has no output %.80q", name)
 	d.lost = true
 	return 0

@@ -6,39 +6,52 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// textState holds the texts whose terms are counted, and their stop words, by field.
-type textState struct {
+// textNames holds the texts whose terms are counted, and their stop words, by field.
+type textNames struct {
 	texts map[string]*text
-	stop  map[string][]string
+	stop  map[string]map[string]bool
 }
 
-func newTextState() textState {
-	return textState{texts: make(map[string]*text), stop: make(map[string][]string)}
+func newTextNames() textNames {
+	return textNames{texts: make(map[string]*text), stop: make(map[string]map[string]bool)}
 }
 
 // declareText records a line that other lines for texts refer to.
-func (e *encoder) declareText(line recipe.Line) {
+func (s *resolver) declareText(line recipe.Line) {
 	if l, ok := line.(*recipe.Skip); ok {
-		e.stop[l.Field] = append(e.stop[l.Field], l.Words...)
+		if s.stop[l.Field] == nil {
+			s.stop[l.Field] = make(map[string]bool, len(l.Words))
+		}
+		for _, word := range l.Words {
+			s.stop[l.Field][word] = true
+		}
 	} else if field, t := newText(line); t != nil {
-		e.texts[field], e.words[field] = t, true
+		t.at = s.tokenLists
+		s.tokenLists++
+		s.texts[field], s.isText[field] = t, true
 	}
 }
 
-// followText follows a line if it is one of those that count the terms of a text.
-func (e *encoder) followText(line recipe.Line) (known bool, err error) {
+// textStep returns the step of a line that counts the terms of a text, and otherwise nil.
+func (s *resolver) textStep(line recipe.Line) step {
 	switch l := line.(type) {
-	case *recipe.Tokens, *recipe.Words, *recipe.Characters, *recipe.Skip:
 	case *recipe.Terms:
-		return true, e.terms(l)
+		return s.termsStep(l)
 	case *recipe.Each:
-		each(e.at(l.At)[:l.Count], l.Function)
+		at := s.place(l.At, l.Count)
+		return func(r *row) error {
+			each(r.at(at), l.Function)
+			return nil
+		}
 	case *recipe.Norm:
-		norm(e.at(l.At)[:l.Count], l.Norm)
+		at := s.place(l.At, l.Count)
+		return func(r *row) error {
+			norm(r.at(at), l.Norm)
+			return nil
+		}
 	default:
-		return false, nil
+		return nil
 	}
-	return true, nil
 }
 
 // each replaces the elements that are not 0.

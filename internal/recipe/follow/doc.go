@@ -1,7 +1,8 @@
 // Package follow is the Brain that does what a recipe says. It is compiled into the guest that
 // every imported model has, and runs natively in tests.
 //
-// Each entry point reads the section of the recipe that it needs, once.
+// Each entry point reads the section of the recipe that it needs, once. Encode also resolves
+// all names then, so that a further run in the same instance only reads its values and computes.
 //
 // # Caveats
 //

@@ -1,159 +1,146 @@
 package follow
 
 import (
-	"cmp"
 	"errors"
 	"math"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// encoder fills the vectors of one request.
+// An encoder is the encode section with all names resolved, so that a run looks nothing up.
 type encoder struct {
-	*declarations
-	valueState
-	textState
-	treeState
-	req     *brain.Request
-	vectors map[string][]float64
-	// names has the vectors in their order.
-	names []string
-	// words has the fields that are no numbers.
-	words map[string]bool
+	lines []recipe.Line
+	// steps fill the vectors of a row whose values have been read.
+	steps   []step
+	vectors []vector
+	// numberFields and textFields are what a run reads of the request.
+	numberFields []*numberField
+	textFields   []*textField
+	// These are the lengths of a row's slices.
+	elements, numbers, tokenLists, features int
+
+	// spare is an erased row. Reusing it spares a table most garbage collections, each of which could
+	// overrun the time of a run.
+	spare atomic.Pointer[row]
+}
+
+// A step follows one line for a row.
+type step func(r *row) error
+
+// A vector is a range of a row's elements.
+type vector struct {
+	name string
+	span
+}
+
+// A span is a range of indices.
+type span struct{ from, to int }
+
+// A row is the state of one run.
+type row struct {
+	// elements has all vectors, one after the other.
+	elements []float64
+	// numbers has those of the request and the computed ones. NaN stands for a missing one.
+	numbers []float64
+	// read and stack are buffers, for the numbers of one field and for a formula.
+	read, stack []float64
+	texts       []textValue
+	tokens      []tokenList
+	features    []float32
 	// unknown is why a text is refused that is none of those that the model knows. All lines are
 	// followed before, so that a run takes as long as others.
 	unknown error
 }
 
+// at returns the elements of a span.
+func (r *row) at(s span) []float64 { return r.elements[s.from:s.to:s.to] }
+
 // Encode makes the vectors.
 func (f follower) Encode(req *brain.Request, enc *brain.Encoder) error {
-	d, err := f.encode()
+	e, err := f.encoder()
 	if err != nil {
 		return err
 	}
-	e := &encoder{
-		req: req, declarations: d, vectors: make(map[string][]float64),
-		words: make(map[string]bool), valueState: newValueState(),
-		textState: newTextState(), treeState: newTreeState(),
+
+	r := e.takeRow()
+	err = e.fill(r, req)
+	if err == nil {
+		err = e.check(r)
 	}
-	for _, line := range d.lines {
-		e.declare(line)
+	for i := 0; err == nil && i < len(e.vectors); i++ {
+		enc.Put(e.vectors[i].name, 0, r.at(e.vectors[i].span))
 	}
-	if err := e.compute(); err != nil {
-		return cmp.Or(req.Err(), err)
+
+	e.release(r)
+	return err
+}
+
+// takeRow returns a row of zeros.
+func (e *encoder) takeRow() *row {
+	if r := e.spare.Swap(nil); r != nil {
+		return r
 	}
-	for _, line := range d.lines {
-		err := e.follow(line)
-		if req.Err() != nil {
-			return req.Err()
-		}
-		if err != nil {
+	return &row{
+		elements: make([]float64, e.elements), numbers: make([]float64, e.numbers),
+		read: make([]float64, e.numbers), texts: make([]textValue, len(e.textFields)),
+		tokens: make([]tokenList, e.tokenLists), features: make([]float32, e.features),
+	}
+}
+
+// release erases a row, and keeps it for the next run.
+func (e *encoder) release(r *row) {
+	clear(r.elements)
+	clear(r.numbers)
+	clear(r.read)
+	clear(r.stack[:cap(r.stack)])
+	clear(r.texts)
+	clear(r.tokens)
+	clear(r.features)
+	r.unknown = nil
+
+	e.spare.Store(r)
+}
+
+// fill reads the request, and follows all lines.
+func (e *encoder) fill(r *row, req *brain.Request) error {
+	for _, f := range e.numberFields {
+		f.read(r, req)
+	}
+	for _, f := range e.textFields {
+		f.read(r, req)
+	}
+	if req.Err() != nil {
+		return req.Err()
+	}
+
+	for _, follow := range e.steps {
+		if err := follow(r); err != nil {
 			return err
 		}
-	}
-	if e.unknown != nil {
-		return e.unknown
-	}
-	if err := e.checkRange(); err != nil {
-		return err
-	}
-	for _, name := range e.names {
-		enc.Put(name, 0, e.vectors[name])
 	}
 	return nil
 }
 
-// declare notes what other lines need to know of one.
-func (e *encoder) declare(line recipe.Line) {
-	switch l := line.(type) {
-	case *recipe.Vector:
-		e.vectors[l.Name] = make([]float64, l.Length)
-		e.names = append(e.names, l.Name)
-	case *recipe.Lookup:
-		e.words[l.Field] = true
-	case *recipe.One:
-		e.words[l.Field] = true
-	case *recipe.Only:
-		e.words[l.Field] = true
-	case *recipe.Picture:
-		e.words[l.Field] = true
-	case *recipe.Optional, *recipe.Key: // A forest has one of each for every column.
-	default:
-		e.declareText(line)
-		e.declareTree(line)
+// check refuses a row with an unknown text or with an element that is too large.
+func (e *encoder) check(r *row) error {
+	if r.unknown != nil {
+		return r.unknown
 	}
-}
 
-func (e *encoder) follow(line recipe.Line) error {
-	switch l := line.(type) {
-	case *recipe.Vector, *recipe.Clamp, *recipe.Optional, *recipe.Default, *recipe.Known,
-		*recipe.Other, *recipe.Read, *recipe.Lookup, *recipe.Table, *recipe.Let:
-		return nil
-	case *recipe.Key:
-		v, ok, err := e.number(l.Of)
-		if key := l.KeyOf(v); ok {
-			l.Put(e.at(l.To), key)
-		}
-		return err
-	case *recipe.Number:
-		v, ok, err := e.number(l.Of)
-		if ok {
-			e.at(l.To)[0] = math.Ldexp(v-l.Middle, -l.Shift)
-		}
-		return err
-	case *recipe.Missing:
-		if e.missing(l.Of) {
-			e.at(l.To)[0] = 1
-		}
-		return nil
-	case *recipe.One:
-		_, err := e.one(l)
-		return err
-	case *recipe.Only:
-		return e.only(l)
-	case *recipe.Picture:
-		v, ok, err := e.word(l.Field)
-		if !ok {
-			return err
-		}
-		return readPicture(v, l.Width, l.Height, e.at(l.To))
-	case *recipe.TimesElements:
-		for i := range l.Count {
-			e.at(l.At)[i] *= l.Numbers[min(i, len(l.Numbers)-1)]
-		}
-		return nil
-	case *recipe.Sphere:
-		return e.sphere(l)
-	case *recipe.Squares:
-		to, from := e.at(l.To), e.at(l.From)
-		for i := range l.Count {
-			to[i] = from[i] * from[i]
-		}
-		return nil
-	}
-	if known, err := e.followText(line); known {
-		return err
-	}
-	return e.followTree(line)
-}
-
-// at returns the elements of a vector from a place on.
-func (e *encoder) at(p recipe.Place) []float64 { return e.vectors[p.Vector][p.Slot:] }
-
-// checkRange refuses a request of which an element is too large, and says which value that is.
-func (e *encoder) checkRange() error {
-	for _, name := range e.names {
-		for slot, v := range e.vectors[name] {
+	for _, vector := range e.vectors {
+		for slot, v := range r.at(vector.span) {
 			if !(math.Abs(v) <= 1) {
-				return e.outside(recipe.Place{Vector: name, Slot: slot})
+				return e.outside(recipe.Place{Vector: vector.name, Slot: slot})
 			}
 		}
 	}
 	return nil
 }
 
+// outside returns the error that names the value behind an element that is too large.
 func (e *encoder) outside(at recipe.Place) error {
 	for _, line := range e.lines {
 		switch l := line.(type) {

@@ -13,10 +13,10 @@ var errRecipe = errors.New("the recipe of this module is damaged: build it again
 
 type follower struct {
 	text func() string
-	// encode and decode parse a section at the first call. They are the only state that outlasts a
+	// encoder and decode parse a section at the first call. They are the only state that outlasts a
 	// run, and no run changes their results, so the runs of a table may share an instance.
-	encode func() (*declarations, error)
-	decode func() ([]recipe.Line, error)
+	encoder func() (*encoder, error)
+	decode  func() ([]recipe.Line, error)
 }
 
 // New returns the Brain of a recipe. text is not called before the first run, as the recipe comes
@@ -24,9 +24,12 @@ type follower struct {
 func New(text func() string) brain.Brain {
 	return follower{
 		text: text,
-		encode: sync.OnceValues(func() (*declarations, error) {
+		encoder: sync.OnceValues(func() (*encoder, error) {
 			lines, err := recipe.ParseSection(text(), recipe.Encode)
-			return declare(lines), err
+			if err != nil {
+				return nil, err
+			}
+			return newEncoder(lines)
 		}),
 		decode: sync.OnceValues(func() ([]recipe.Line, error) {
 			return recipe.ParseSection(text(), recipe.Decode)

@@ -25,14 +25,20 @@ func Project(l *recipe.Sphere, x []float64) (factor float64) {
 	return 1 / size
 }
 
-func (e *encoder) sphere(l *recipe.Sphere) error {
-	factor := Project(l, e.vectors[l.Vector])
-	if !(factor >= recipe.SphereFactorMin) { // also refuses NaN
-		return errors.New("the values are too far from those that the model was made for: check " +
-			"their units")
+// errTooFar refuses a request whose factor would leave the scores too little precision.
+var errTooFar = errors.New("the values are too far from those that the model was made for: check " +
+	"their units")
+
+func (s *resolver) sphereStep(l *recipe.Sphere) step {
+	x := s.place(recipe.Place{Vector: l.Vector}, len(l.Axes)/2)
+	to := s.place(recipe.Place{Vector: l.Factor}, 1).from
+	return func(r *row) error {
+		r.elements[to] = Project(l, r.at(x))
+		if !(r.elements[to] >= recipe.SphereFactorMin) { // also refuses NaN
+			return errTooFar
+		}
+		return nil
 	}
-	e.vectors[l.Factor][0] = factor
-	return nil
 }
 
 func curves(g *brain.Graph, l *recipe.Curves, a brain.Vector) brain.Vector {

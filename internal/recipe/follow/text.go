@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -56,8 +57,14 @@ type text struct {
 	split func(s string) []string
 	// between joins the tokens of a term: a space, or nothing if they are characters.
 	between string
-	list    []string
-	cut     bool
+	// at is the index of its tokens in a row.
+	at int
+}
+
+// A tokenList has the tokens of a row's text, once cut is set.
+type tokenList struct {
+	tokens []string
+	cut    bool
 }
 
 // newText returns the field that a line splits, and its text. For other lines that is nil.
@@ -148,18 +155,6 @@ func runs(s string, has func(rune) bool, least, most int) (list []string) {
 	return list
 }
 
-// without removes the stop words from a list of tokens.
-func without(list, stop []string) []string {
-	if len(stop) == 0 {
-		return list
-	}
-	is := make(map[string]bool, len(stop))
-	for _, word := range stop {
-		is[word] = true
-	}
-	return slices.DeleteFunc(list, func(token string) bool { return is[token] })
-}
-
 // together returns how many tokens a term has.
 func (t *text) together(term string) int {
 	if t.between == "" {
@@ -168,40 +163,59 @@ func (t *text) together(term string) int {
 	return 1 + strings.Count(term, " ")
 }
 
-// terms counts terms in a text.
-func (e *encoder) terms(l *recipe.Terms) error {
-	t := e.texts[l.Field]
+// termsStep counts terms in a text.
+func (s *resolver) termsStep(l *recipe.Terms) step {
+	t := s.texts[l.Field]
 	if t == nil {
-		return errRecipe
+		s.damaged = true
+		return nil
 	}
-	s, ok, err := e.word(l.Field)
-	if !ok {
-		return err
-	}
-	if !t.cut {
-		t.list, t.cut = without(t.split(s), e.stop[l.Field]), true
-	}
-	slots, most := make(map[string]int, len(l.Terms)), 1
+
+	c := termCounter{slots: make(map[string]int, len(l.Terms)), most: 1, between: t.between}
+	c.weight = math.Ldexp(1, -max(l.Shift, 0))
 	for i, term := range l.Terms {
-		slots[term] = i
-		most = max(most, t.together(term))
+		c.slots[term] = i
+		c.most = max(c.most, t.together(term))
 	}
-	to, step := e.at(l.To), 1.0
-	for range l.Shift {
-		step /= 2
+
+	of, to, stop := s.text(l.Field), s.place(l.To, len(l.Terms)), s.stop[l.Field]
+	return func(r *row) error {
+		text, given, err := of.get(r)
+		if !given {
+			return err
+		}
+
+		list := &r.tokens[t.at]
+		if !list.cut {
+			list.tokens = slices.DeleteFunc(t.split(text), func(token string) bool { return stop[token] })
+			list.cut = true
+		}
+		c.count(r.at(to), list.tokens)
+		return nil
 	}
+}
+
+// A termCounter adds weight to a term's slot for each time that it occurs.
+type termCounter struct {
+	slots  map[string]int
+	weight float64
+	// A term has at most so many tokens, which between joins.
+	most    int
+	between string
+}
+
+func (c *termCounter) count(to []float64, tokens []string) {
 	var joined []byte
-	for i := range t.list {
+	for i := range tokens {
 		joined = joined[:0]
-		for n, token := range t.list[i:min(i+most, len(t.list))] {
+		for n, token := range tokens[i:min(i+c.most, len(tokens))] {
 			if n > 0 {
-				joined = append(joined, t.between...)
+				joined = append(joined, c.between...)
 			}
 			joined = append(joined, token...)
-			if slot, known := slots[string(joined)]; known {
-				to[slot] += step
+			if slot, known := c.slots[string(joined)]; known {
+				to[slot] += c.weight
 			}
 		}
 	}
-	return nil
 }

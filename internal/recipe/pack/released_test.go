@@ -88,16 +88,52 @@ func TestFastest(t *testing.T) {
 	}
 	const key = "key x 0 f a 32 32"
 	old := build(all[3], key)
+	for _, guest := range all[2:] {
+		plain := build(guest, "vector x 1")
+		if !bytes.Equal(must(pack.Take(plain).Fastest(plain)), build(all[len(all)-1], "vector x 1")) {
+			t.Errorf("guest %s is not replaced", guest.Short())
+		}
+	}
 	if !bytes.Equal(must(pack.Take(old).Fastest(old)), build(all[len(all)-1], key)) {
 		t.Error("a forest keeps its old guest")
 	}
 	for name, module := range map[string][]byte{
-		"other code":   bytes.Replace(old, []byte("is missing: the"), []byte("is missing; the"), 1),
-		"no forest":    build(all[3], "vector x 1"),
-		"unknown line": build(all[3], "cuts x 0 f a 32 1 2"),
+		"other code":    bytes.Replace(old, []byte("is missing: the"), []byte("is missing; the"), 1),
+		"first guest":   build(all[0], "vector x 1"),
+		"second guest":  build(all[1], "vector x 1"),
+		"other address": movedRecipe(t, old),
+		"other section": must(abi.AppendSection(old, "extra", []byte{1})),
+		"unknown line":  build(all[3], "cuts x 0 f a 32 1 2"),
 	} {
 		if !bytes.Equal(must(pack.Take(module).Fastest(module)), module) {
 			t.Errorf("%s: the guest was replaced", name)
+		}
+	}
+}
+
+// movedRecipe returns a module whose recipe is written a few bytes away, where the guest finds
+// another text or none. Without that segment it is still a known guest.
+func movedRecipe(t *testing.T, module []byte) []byte {
+	t.Helper()
+	const addressBytes = 4
+
+	// The address is followed by its end mark, and by the recipe's length in one byte.
+	at := bytes.Index(module, []byte("cerberus recipe 1\n\nencode")) - 2 - addressBytes
+	if module[at-1] != 0x41 {
+		t.Fatalf("there is no i32.const before the recipe, but %x", module[at-4:at+6])
+	}
+
+	moved := bytes.Clone(module)
+	moved[at] ^= 0x10
+	return moved
+}
+
+func TestEveryGuestIsRecognised(t *testing.T) {
+	r := must(recipe.Parse("cerberus recipe 1\nencode\ninfer\ndecode"))
+	for _, guest := range pack.Guests() {
+		code, _, err := pack.Guest(guest)
+		if got := pack.Take(must(pack.Put(must(code, err), r))).Guest; got != guest {
+			t.Errorf("guest %s is taken for %s", guest.Short(), got.Short())
 		}
 	}
 }

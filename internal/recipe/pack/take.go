@@ -36,11 +36,11 @@ func Take(module []byte) *Taken {
 	if err != nil {
 		return nil
 	}
-	return &Taken{Recipe: r, Guest: guestOf(module, text, GuestFor(r)), text: text}
+	return &Taken{Recipe: r, Guest: guestOf(module, text), text: text}
 }
 
-// guestOf makes the module again with every guest that this program has, the likely one first.
-func guestOf(module, text []byte, likely abi.Digest) abi.Digest {
+// guestOf returns the known guest that becomes the module with that recipe, or zero.
+func guestOf(module, text []byte) abi.Digest {
 	for _, section := range []string{
 		abi.ManifestSection, abi.AboutSection, face.Section, face.BlockSection,
 	} {
@@ -49,28 +49,39 @@ func guestOf(module, text []byte, likely abi.Digest) abi.Digest {
 			return abi.Digest{}
 		}
 	}
-	for _, d := range slices.Backward(append(slices.DeleteFunc(Guests(), likely.Equal), likely)) {
-		code, _, err := Guest(d)
-		if err != nil {
-			continue
-		}
-		if made, err := put(code, text); err == nil && bytes.Equal(made, module) {
-			return d
-		}
+
+	// The digest identifies the code without unpacking a guest. It does not cover the address or the
+	// form of the recipe's segment, so the module is also made again.
+	code, err := wasmdata.WithoutLast(module)
+	digest := abi.SumDigest(code)
+	if err != nil || !slices.Contains(Guests(), digest) {
+		return abi.Digest{}
 	}
-	return abi.Digest{}
+	if made, err := put(code, text); err != nil || !bytes.Equal(made, module) {
+		return abi.Digest{}
+	}
+	return digest
 }
 
-// Fastest returns a module that encodes and decodes like the one that t was taken from.
+// Replaceable reports whether the module's guest is older than the newest, and encodes and decodes
+// its recipe in the same way. That is not promised for the two oldest guests.
+func (t *Taken) Replaceable() bool {
+	const oldest = 2
+	all := Guests()
+	return slices.Contains(all[oldest:len(all)-1], t.Guest) && CheckLines(t.Guest, t.Recipe) == nil
+}
+
+// Fastest returns a module that encodes and decodes like the one that t was taken from. Its infer
+// must not be used.
 //
-// A forest's module has an old guest, which old clients recognise (see [GuestFor]). The newest
-// guest finds the same keys in a fraction of the time, so it replaces a recognised one. All other
-// modules are returned as they are.
+// Most modules have an old guest, which old clients recognise (see [GuestFor]). The newest guest
+// gives the same results in a fraction of the time, so it replaces one that is [Taken.Replaceable].
+// All other modules are returned as they are.
 func (t *Taken) Fastest(module []byte) ([]byte, error) {
-	forest, _ := forestLines(t.Recipe)
-	if !forest || t.Guest.IsZero() || CheckLines(t.Guest, t.Recipe) != nil {
-		return module, nil //nolint:nilerr // The module's own guest reports the unknown line.
+	if !t.Replaceable() {
+		return module, nil
 	}
+
 	manifest, err := abi.CustomSection(module, abi.ManifestSection)
 	if err != nil {
 		return nil, err
