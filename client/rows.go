@@ -102,7 +102,7 @@ type Rows struct {
 func (r *Rows) Requests() (n int) {
 	for row, err := range r.All(0) {
 		if err == nil && row.Err == nil && r.brain != nil {
-			_, _, err = r.brain.parse(row.Request)
+			_, _, err = r.brain.parseRow(row)
 		}
 		if err == nil && row.Err == nil {
 			n++
@@ -155,7 +155,7 @@ type Row struct {
 	// Cells. It also has the empty strings of JSON; any other empty cell is a missing value.
 	Verbatim map[int]string
 
-	// parsed is nil unless [Brain.ReadRows] has parsed the request.
+	// parsed is nil unless the request was parsed when the row was read.
 	parsed *parsedRequest
 }
 
@@ -182,16 +182,23 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	}
 	out := newRows(list, o)
 	for _, row := range list.Rows {
-		var parsed *parsedRequest
-		if row.Err == nil {
-			parsed, row.Err = b.parseAndKeep(row.Request)
-		}
-
-		checked := newRow(row)
-		checked.parsed = parsed
-		out.List = append(out.List, checked)
+		out.List = append(out.List, b.checkedRow(row))
 	}
 	return out, nil
+}
+
+// checkedRow is like [Brain.newRow], but also sets the error of an invalid request.
+func (b *Brain) checkedRow(source rows.Row) Row {
+	row := b.newRow(source)
+	if row.Err != nil {
+		return row
+	}
+
+	parsed, _, err := b.parseRow(row)
+	if row.Err = inputProblem(err); row.parsed == nil {
+		row.parsed = b.keepParsed(row.Request, parsed)
+	}
+	return row
 }
 
 func (b *Brain) checkTogether(o RowOptions) error {
@@ -202,11 +209,12 @@ func (b *Brain) checkTogether(o RowOptions) error {
 		"without --together")
 }
 
-func newRow(row rows.Row) Row {
+func (b *Brain) newRow(row rows.Row) Row {
 	return Row{
 		Line: row.Line, Cells: row.Cells, Request: row.Request, Label: row.Label,
 		Original: row.Original, Err: inputProblem(row.Err), Numeric: row.Numeric,
 		JSONNumbers: row.JSONNumbers, Verbatim: row.Verbatim, Notices: row.Notices,
+		parsed: b.keepParsed(row.Request, row.Parsed),
 	}
 }
 

@@ -7,10 +7,9 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
-// A parsedRequest spares a stream parsing a row of [Brain.ReadRows] again.
+// A parsedRequest spares a stream parsing the request of a row that this package has read.
 type parsedRequest struct {
 	request *hostcall.Request
-	args    abi.Args
 
 	// A caller may edit the row's request, or give the row to another Brain. The result is valid only
 	// for this manifest, and for a request with this hash.
@@ -19,24 +18,23 @@ type parsedRequest struct {
 	hash     uint64
 }
 
-// parseAndKeep parses a request for later calls of [Brain.parseRow].
-func (b *Brain) parseAndKeep(request []byte) (*parsedRequest, error) {
-	parsed, args, err := b.parse(request)
-	if err != nil {
-		return nil, err
+// keepParsed returns the value of [Row.parsed] for a request and its parsed form, which may be nil.
+func (b *Brain) keepParsed(request []byte, parsed *hostcall.Request) *parsedRequest {
+	if parsed == nil {
+		return nil
 	}
 
 	seed := maphash.MakeSeed()
 	return &parsedRequest{
-		request: parsed, args: args, manifest: b.manifest, seed: seed, hash: maphash.Bytes(seed, request),
-	}, nil
+		request: parsed, manifest: b.manifest, seed: seed, hash: maphash.Bytes(seed, request),
+	}
 }
 
 // parseRow is [Brain.parse] for the request of a row.
 func (b *Brain) parseRow(row Row) (*hostcall.Request, abi.Args, error) {
 	p := row.parsed
 	if p != nil && p.manifest == b.manifest && p.hash == maphash.Bytes(p.seed, row.Request) {
-		return p.request, p.args, nil
+		return b.checkParsed(p.request)
 	}
 	return b.parse(row.Request)
 }

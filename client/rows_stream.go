@@ -86,7 +86,7 @@ func (r *Rows) All(from int) iter.Seq2[Row, error] {
 			return
 		}
 		r.stream.All(from)(func(row rows.Row, err error) bool {
-			return yield(newRow(row), streamError(err))
+			return yield(r.brain.newRow(row), streamError(err))
 		})
 	}
 }

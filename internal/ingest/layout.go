@@ -269,7 +269,14 @@ func (w *rowWatcher) columnOf(c Cell) int {
 	if len(c.Text) > w.longest {
 		return -1
 	}
-	if i, ok := w.columns[strings.ToLower(c.Text)]; ok {
+
+	// A cell such as NA must cost no more than a number, so it is folded without an allocation.
+	var buffer [32]byte
+	lower := buffer[:0]
+	for _, r := range c.Text {
+		lower = utf8.AppendRune(lower, unicode.ToLower(r))
+	}
+	if i, ok := w.columns[string(lower)]; ok {
 		return i
 	}
 	return -1

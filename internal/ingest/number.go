@@ -20,7 +20,19 @@ var (
 
 // Missing reports whether a cell says that there is no number.
 func Missing(text string) bool {
-	switch strings.ToLower(strings.TrimSpace(text)) {
+	// The text is folded in place, so that a mark in capitals costs no more than a number.
+	var lower [4]byte
+	text = strings.TrimSpace(text)
+	if len(text) > len(lower) {
+		return false
+	}
+	for i := range len(text) {
+		if lower[i] = text[i]; 'A' <= text[i] && text[i] <= 'Z' {
+			lower[i] += 'a' - 'A'
+		}
+	}
+
+	switch string(lower[:len(text)]) {
 	case "", "na", "n/a", "#n/a", "nan", "null", "none", "?", "-", "–", "—":
 		return true
 	}
@@ -59,25 +71,39 @@ type reading struct {
 	either bool
 }
 
-// readPlain reads digits with an optional minus and one point, as most numbers are written. It is
-// much faster than [readFormatted], and agrees with it.
+// readPlain reads digits with an optional minus, point and exponent, as programs write numbers. It
+// is much faster than [readFormatted], and agrees with it.
 func readPlain(text string) (r reading, ok bool) {
+	const exponentDigitsMax = 4
+
 	text, r.negative = strings.CutPrefix(text, "-")
-	var point bool
-	r.whole, r.fraction, point = strings.Cut(text, ".")
-	for i := range len(text) {
-		if (text[i] < '0' || text[i] > '9') && i != len(r.whole) {
-			return r, false
-		}
-	}
-	if point {
+	r.whole, text = cutDigits(text)
+	if rest, point := strings.CutPrefix(text, "."); point {
 		r.decimal = '.'
+		r.fraction, text = cutDigits(rest)
 	}
-	if r.whole == "" {
-		return r, false
+	if text == "" {
+		r.either = len(r.fraction) == 3 && len(r.whole) <= 3 && r.whole != "" && r.whole[0] != '0'
+		return r, r.whole != ""
 	}
-	r.either = len(r.fraction) == 3 && len(r.whole) <= 3 && r.whole[0] != '0'
-	return r, true
+
+	r.exponent = text
+	power := text[1:]
+	if strings.HasPrefix(power, "-") || strings.HasPrefix(power, "+") {
+		power = power[1:]
+	}
+	digits, rest := cutDigits(power)
+	return r, r.whole != "" && (text[0] == 'e' || text[0] == 'E') && rest == "" && digits != "" &&
+		len(digits) <= exponentDigitsMax
+}
+
+// cutDigits splits a text behind its leading digits.
+func cutDigits(text string) (digits, rest string) {
+	n := 0
+	for n < len(text) && text[n]-'0' <= 9 {
+		n++
+	}
+	return text[:n], text[n:]
 }
 
 func readNumber(text string) (reading, bool) {
@@ -159,7 +185,13 @@ func DecimalOf(text string) Decimal {
 // decimals, and marks between thousands. Where "1,234" could be two numbers, decimal decides; if it
 // is 0, the error names both.
 func Number(text string, decimal Decimal) (float64, error) {
-	r, ok := readNumber(text)
+	r, ok := readPlain(text)
+	if ok && (!r.either || decimal == '.') {
+		return parseFloat(text)
+	}
+	if !ok {
+		r, ok = readFormatted(text)
+	}
 	if !ok {
 		return 0, Coded(CodeNumber, inputError("not a number: write one such as 12.5, without a unit"))
 	}
@@ -173,12 +205,18 @@ func Number(text string, decimal Decimal) (float64, error) {
 			r.whole, r.fraction = r.whole+r.fraction, ""
 		}
 	}
-	v, err := strconv.ParseFloat(r.whole+"."+r.fraction+"0"+r.exponent, 64)
+	v, err := parseFloat(r.whole + "." + r.fraction + "0" + r.exponent)
+	if r.negative && err == nil {
+		v = math.Copysign(v, -1)
+	}
+	return v, err
+}
+
+// parseFloat reads a number in Go's syntax.
+func parseFloat(text string) (float64, error) {
+	v, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return 0, Coded(CodeNumber, inputError("the number is too large"))
-	}
-	if r.negative {
-		v = math.Copysign(v, -1)
 	}
 	return v, nil
 }

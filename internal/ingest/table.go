@@ -299,6 +299,8 @@ func same(a, b []Cell) bool {
 
 // cutter cuts a text into rows and cells.
 type cutter struct {
+	// width is the number of cells in the previous row.
+	width     int
 	text      string
 	at        int
 	separator byte
@@ -330,7 +332,8 @@ func (c *cutter) rows(limit int) ([][]Cell, error) {
 
 // row returns the cells up to the end of the line.
 func (c *cutter) row() ([]Cell, error) {
-	var row []Cell
+	// Rows tend to be equally wide. A cell takes a byte at least, which bounds the memory.
+	row := make([]Cell, 0, min(c.width, 1+max(0, len(c.text)-c.at)))
 	for more := true; more; {
 		cell, err := c.cell()
 		if err != nil {
@@ -343,6 +346,8 @@ func (c *cutter) row() ([]Cell, error) {
 		more = c.at < len(c.text) && c.text[c.at] != '\n'
 		c.at++ // the separator, or the line's end
 	}
+
+	c.width = len(row)
 	return row, nil
 }
 
@@ -376,10 +381,22 @@ func (c *cutter) cell() (Cell, error) {
 
 // withText returns the cell with the composed form of text, which was read from verbatim.
 func (c Cell) withText(text, verbatim string) Cell {
-	if c.Text = norm.NFC.String(text); c.Text != verbatim {
+	if c.Text = text; !isASCII(text) {
+		c.Text = norm.NFC.String(text)
+	}
+	if c.Text != verbatim {
 		c.Verbatim, c.Changed = new(verbatim), true
 	}
 	return c
+}
+
+func isASCII(text string) bool {
+	for i := range len(text) {
+		if text[i] >= utf8.RuneSelf {
+			return false
+		}
+	}
+	return true
 }
 
 // quoted reads the text behind an opening quote. after is where the cell ends, -1 if it is not

@@ -164,36 +164,36 @@ func (r *reader) array(f abi.Field, c ingest.Cell) ([]float64, error) {
 	return elements, nil
 }
 
-// addElements adds the arrays whose elements have their own cells to a request.
-func (r *reader) addElements(d document, cells []ingest.Cell) error {
-	for _, f := range r.manifest.Request {
-		columns := r.elements[f.Name]
-		given := func(i int) bool { return !ingest.Missing(cells[i].Text) }
-		if !slices.ContainsFunc(columns, given) {
-			continue
-		}
-
-		elements := make([]any, len(columns))
-		for k, i := range columns {
-			var err error
-			if elements[k], err = r.element(r.places[i], cells[i]); err != nil {
-				return err
-			}
-		}
-		d[f.Name] = elements
+// joinElements returns the array whose elements have their own cells, or zero if they have no values.
+func (r *reader) joinElements(field string, cells []ingest.Cell) (value, error) {
+	columns := r.elements[field]
+	given := func(i int) bool { return !ingest.Missing(cells[i].Text) }
+	if !slices.ContainsFunc(columns, given) {
+		return value{}, nil
 	}
-	return nil
+
+	array := value{
+		kind: kindArray, elements: make([]float64, len(columns)), literals: make([]string, len(columns)),
+	}
+	for k, i := range columns {
+		v, err := r.element(r.places[i], cells[i])
+		if err != nil {
+			return value{}, err
+		}
+		array.elements[k], array.literals[k] = v.number, v.text
+	}
+	return array, nil
 }
 
-func (r *reader) element(to place, c ingest.Cell) (any, error) {
+func (r *reader) element(to place, c ingest.Cell) (value, error) {
 	if ingest.Missing(c.Text) {
-		return nil, arrayError(c, to.field, to.key+" is missing, but every element needs a number")
+		return value{}, arrayError(c, to.field, to.key+" is missing, but every element needs a number")
 	}
 	if _, infinite := ingest.Infinity(c.Text); infinite {
-		return nil, arrayError(c, to.field, to.key+" is not a finite number")
+		return value{}, arrayError(c, to.field, to.key+" is not a finite number")
 	}
 	if err := unusable(c, to.key); err != nil {
-		return nil, err
+		return value{}, err
 	}
 	return r.numberFor(to, c)
 }

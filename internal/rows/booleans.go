@@ -8,20 +8,24 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// boolean reads the cell of a Boolean. It returns false for there if the value is missing.
-func (r *reader) boolean(f abi.Field, c ingest.Cell) (v any, there bool, err error) {
-	if truth, ok := booleanOf(c.Text); ok {
-		return truth, true, nil
+// boolean reads the cell of a Boolean.
+func (r *reader) boolean(f abi.Field, c ingest.Cell) (value, error) {
+	truth, ok := booleanOf(c.Text)
+	if !ok {
+		var name string
+		name, ok = match(c.Text, []string{"false", "true"}, r.namesOfValues(f))
+		truth = name == "true"
 	}
 
-	if value, ok := match(c.Text, []string{"false", "true"}, r.namesOfValues(f)); ok {
-		return value == "true", true, nil
+	switch {
+	case ok && truth:
+		return value{kind: kindBoolean, number: 1}, nil
+	case ok:
+		return value{kind: kindBoolean}, nil
+	case ingest.Missing(c.Text):
+		return value{}, nil
 	}
-
-	if ingest.Missing(c.Text) {
-		return nil, false, nil
-	}
-	return nil, false, notAChoice(c, f.Name, []string{"true", "false", "yes", "no", "1", "0"})
+	return value{}, notAChoice(c, f.Name, []string{"true", "false", "yes", "no", "1", "0"})
 }
 
 // booleanOf reads a Boolean as people, spreadsheets and databases write it. pandas writes 1.0 and

@@ -71,7 +71,7 @@ func (r *reader) row(source sourceRow) Row {
 	out.Label, errLabel = r.answer(cells, r.label, "the true label")
 	out.Original, errOriginal = r.answer(cells, r.original, "the other model's prediction")
 	if out.Err = errors.Join(errLabel, errOriginal); out.Err == nil {
-		out.Request, out.Notices, out.Err = r.request(source)
+		out.Err = r.request(source, &out)
 	}
 	return out
 }
@@ -139,51 +139,6 @@ func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, e
 	return strconv.FormatFloat(n, 'g', -1, 64), nil
 }
 
-// request returns the request of a row, and its notices.
-func (r *reader) request(source sourceRow) ([]byte, []string, error) {
-	cells := source.cells
-	d := make(document)
-	for _, f := range r.manifest.Request {
-		if f.Type == abi.FieldNumbers && !f.Optional {
-			d[f.Name] = make(document, min(len(cells), len(f.Keys[""])))
-		}
-	}
-	for i, c := range cells {
-		to, ok := r.places[i]
-		if r.cannotTake(to, c) {
-			name := r.table.Columns[i].Text
-			f, _ := r.manifest.Field(name)
-			if ok || f.Type == abi.FieldNumbers && !ingest.HasColumn(name, r.options.Ignore) {
-				return nil, nil, r.wrongShape(to, c, name)
-			}
-		}
-		if !ok || r.isElement(to) {
-			continue
-		}
-		if to == (place{}) {
-			if err := unusable(c, whole); err != nil {
-				return nil, nil, err
-			}
-			if notices := r.besideWhole(cells); hasValue(c) || notices == nil {
-				return []byte(c.Text), notices, nil
-			}
-			continue
-		}
-		v, there, err := r.cell(to, c)
-		if err != nil {
-			return nil, nil, err
-		}
-		if there {
-			d.set(to, v)
-		}
-	}
-	if err := r.addElements(d, cells); err != nil {
-		return nil, nil, err
-	}
-	request, err := d.marshal()
-	return request, r.notices(source, d), err
-}
-
 // takesScalar reports whether a column of this name would feed one input. An object there would
 // otherwise pass for a missing value.
 func (r *reader) takesScalar(name string) bool {
@@ -231,109 +186,140 @@ func inCell(c ingest.Cell, field string, err error) error {
 	return ingest.Coded(code, c.Errorf("%s: %v", field, err), "field", field)
 }
 
-// cell reads a cell as what its place takes; there is false if nothing is in it.
-func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
-	f, _ := r.manifest.Field(to.field)
-	if (r.number(to) || r.isArray(to)) && ingest.Missing(c.Text) {
-		return nil, false, nil
+// cell reads a cell as what its place takes. The value is zero if nothing is in it.
+func (r *reader) cell(to *feed, c *ingest.Cell) (value, error) {
+	f := to.Field
+	takesText := f.Type == abi.FieldText || f.Type == abi.FieldEnum
+	if !takesText && f.Type != abi.FieldBoolean && ingest.Missing(c.Text) {
+		return value{}, nil
 	}
-	if err := unusable(c, to.String()); err != nil {
-		return nil, false, err
+	if c.Kind != ingest.CellPlain {
+		if err := unusable(*c, to.String()); err != nil {
+			return value{}, err
+		}
 	}
+
 	switch f.Type {
 	case abi.FieldText:
-		known := r.texts.Categories(f.Name)
-		if known == nil {
-			return c.Shown(), c.Text != "" || !f.Optional, nil
-		}
-		category, ok, err := r.category(c, known, nil)
-		switch {
-		case err != nil:
-			return nil, false, inCell(c, f.Name, err)
-		case ok:
-			return category, true, nil
-		}
-		return c.Text, hasValue(c) && !isMissingCategory(c.Text), nil
+		return r.text(f, *c)
 	case abi.FieldEnum:
-		if strings.TrimSpace(c.Text) == "" {
-			return nil, false, nil
-		}
-		v, ok, err := r.value(f, c)
-		switch {
-		case err != nil:
-			return nil, false, inCell(c, f.Name, err)
-		case !ok && f.Optional && isMissingCategory(c.Text):
-			return nil, false, nil
-		case !ok:
-			return nil, false, notAChoice(c, f.Name, f.Values)
-		}
-		return v, true, nil
+		return r.choice(f, *c)
 	case abi.FieldBoolean:
-		return r.boolean(f, c)
+		return r.boolean(*f, *c)
 	case abi.FieldArray:
-		v, err = r.array(f, c)
-		return v, err == nil, err
+		elements, err := r.array(*f, *c)
+		return value{kind: kindArray, elements: elements}, err
 	case abi.FieldNumber, abi.FieldNumbers:
 	}
-	v, err = r.numberFor(to, c)
-	return v, err == nil, err
+	return r.numberFor(to.place, *c)
+}
+
+func (r *reader) text(f *abi.Field, c ingest.Cell) (value, error) {
+	known := r.texts.Categories(f.Name)
+	if known == nil {
+		return textIf(c.Text != "" || !f.Optional, c.Shown()), nil
+	}
+
+	category, ok, err := r.category(c, known, nil)
+	switch {
+	case err != nil:
+		return value{}, inCell(c, f.Name, err)
+	case ok:
+		return textIf(true, category), nil
+	}
+	return textIf(hasValue(c) && !isMissingCategory(c.Text), c.Text), nil
+}
+
+func (r *reader) choice(f *abi.Field, c ingest.Cell) (value, error) {
+	if !hasValue(c) {
+		return value{}, nil
+	}
+
+	v, ok, err := r.value(*f, c)
+	switch {
+	case err != nil:
+		return value{}, inCell(c, f.Name, err)
+	case !ok && (!f.Optional || !isMissingCategory(c.Text)):
+		return value{}, notAChoice(c, f.Name, f.Values)
+	}
+	return textIf(ok, v), nil
 }
 
 // numberFor reads a cell as the number of an input.
-func (r *reader) numberFor(to place, c ingest.Cell) (any, error) {
-	name, input := to.String(), to.String()
+func (r *reader) numberFor(to place, c ingest.Cell) (value, error) {
+	if c.Kind == ingest.CellPercent || strings.HasSuffix(c.Text, "%") {
+		c.Text = r.percentage(to, c)
+	}
+	if c.Exact {
+		return literal(c.Text), nil
+	}
+
+	name := to.String()
+	if c.Kind == ingest.CellDate {
+		return value{}, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the cell is a date or a time: "+
+			"format it as a number, and check its value", name), "field", name)
+	}
+	n, err := r.numberOf(c)
+	if err == nil {
+		return value{kind: kindNumber, number: n}, nil
+	}
+	return r.numberInWords(name, c, err)
+}
+
+// percentage returns the text of a percentage's number: without the sign if that is the input's
+// unit, and otherwise as it is.
+func (r *reader) percentage(to place, c ingest.Cell) string {
+	input := to.String()
 	if r.isElement(to) {
 		input = to.field
 	}
 
 	unit := func(t about.Text) string { return t.Inputs[input].Unit }
 	if text, ok := strings.CutSuffix(c.Shown(), "%"); ok && slices.Contains(said(r.texts, unit), "%") {
-		c.Text = text
-	} else if c.Kind == ingest.CellPercent && !slices.Contains(r.fractions, input) {
+		return text
+	}
+	if c.Kind == ingest.CellPercent && !slices.Contains(r.fractions, input) {
 		r.fractions = append(r.fractions, input)
 	}
-	if c.Exact {
-		return json.Number(c.Text), nil
-	}
-	if c.Kind == ingest.CellDate {
-		return nil, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the cell is a date or a time: format "+
-			"it as a number, and check its value", name), "field", name)
-	}
-	n, err := r.numberOf(c)
-	if err == nil {
-		return n, nil
-	}
+	return c.Text
+}
+
+// numberInWords reads a cell that is no number, for the given reason, but may stand for one.
+func (r *reader) numberInWords(name string, c ingest.Cell, reason error) (value, error) {
 	if sign, ok := ingest.Infinity(c.Text); ok {
 		return r.infinite(name, c, sign)
 	}
 	if _, err := time.Parse(time.DateOnly, fmt.Sprintf("%.10s", c.Text)); err == nil {
-		return nil, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the value is a date: convert the "+
+		return value{}, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the value is a date: convert the "+
 			"column to the numbers that the model was trained on", name), "field", name)
 	}
 	if code, ok := r.code(name, c.Text); ok {
-		return json.Number(code), nil
+		if _, err := json.Marshal(json.Number(code)); err != nil {
+			return value{}, fmt.Errorf("write request: %w", err)
+		}
+		return literal(code), nil
 	}
 	if v, ok := ingest.Truth(c.Text); ok {
-		return v, nil
+		return value{kind: kindNumber, number: v}, nil
 	}
 	if choices := r.namedCodes(name); choices != nil {
-		return nil, notAChoice(c, name, choices)
+		return value{}, notAChoice(c, name, choices)
 	}
-	return nil, inCell(c, name, err)
+	return value{}, inCell(c, name, reason)
 }
 
 // infinite returns the number that stands for an infinite cell. JSON has no infinity, but the
 // largest float lies beyond a tree's thresholds too. Only an input with an advisory range takes it.
-func (r *reader) infinite(name string, c ingest.Cell, sign float64) (any, error) {
+func (r *reader) infinite(name string, c ingest.Cell, sign float64) (value, error) {
 	if r.texts != nil {
 		for _, t := range r.texts.Languages {
 			if t.Inputs[name].Advisory {
-				return sign * math.MaxFloat64, nil
+				return value{kind: kindNumber, number: sign * math.MaxFloat64}, nil
 			}
 		}
 	}
-	return nil, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the number is infinite, which this Brain "+
-		"cannot read: use a finite one, or leave the cell empty", name), "field", name)
+	return value{}, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the number is infinite, which this "+
+		"Brain cannot read: use a finite one, or leave the cell empty", name), "field", name)
 }
 
 // notAChoice returns the error for a cell that has none of a field's choices.

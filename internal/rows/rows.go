@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/dialogue"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -72,6 +73,9 @@ type Row struct {
 	Cells []string
 	// Request is a document for the Brain, nil if Err says why there is none.
 	Request []byte
+	// Parsed is the result of parsing Request. It is nil if that would fail, or if the row has a picture
+	// or a whole request in a cell. Its ranges are not checked.
+	Parsed *hostcall.Request
 	// Label is the right answer as it is written, Original that of the other model.
 	Label, Original string
 	Err             error
@@ -127,6 +131,7 @@ func (r *reader) describe() (*List, error) {
 		return nil, err
 	}
 	r.findSpare()
+	r.form = r.newForm()
 	r.rowNames = !slices.ContainsFunc(r.table.Rows, func(row []ingest.Cell) bool {
 		return len(row) != len(r.table.Columns)+1
 	})
@@ -146,6 +151,8 @@ type sourceRow struct {
 	cells []ingest.Cell
 	// objects and nulls name the members of a JSON row that have such values.
 	objects, nulls []string
+	// values is the buffer for those of its request: see [form].
+	values []value
 }
 
 // checkedRow makes a request of a row. The last of several rows may be their total.
@@ -167,6 +174,9 @@ func (r *reader) checkedRow(source sourceRow, last bool) Row {
 		row.Err = ingest.Coded(CodeTotal, cells[0].Errorf("the row is a total of the rows above; "+
 			"if it is not, change its label"))
 	}
+	if row.Request == nil {
+		row.Parsed = nil
+	}
 	return row
 }
 
@@ -180,6 +190,8 @@ type reader struct {
 	table    *ingest.Table
 	// places has where a column's cells go, by its index.
 	places map[int]place
+	// form is set once the places are known.
+	form *form
 	// elements has the indices of an array's columns in order, if each element has one.
 	elements map[string][]int
 	label    int // the index of the column with the right answers, -1 if there is none

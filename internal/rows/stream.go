@@ -186,6 +186,7 @@ func (s *Stream) All(from int) iter.Seq2[Row, error] {
 
 // each makes one pass for [Stream.All].
 func (s *Stream) each(in *ingest.Rows, from int, yield func(Row, error) bool) {
+	values := s.reader.form.newValues()
 	for i := range s.Count {
 		cells, err := in.Next()
 		if err == nil && (cells == nil || len(in.Columns) != len(s.Columns)) {
@@ -205,7 +206,7 @@ func (s *Stream) each(in *ingest.Rows, from int, yield func(Row, error) bool) {
 		if i < from {
 			row = s.reader.shown(cells)
 		} else {
-			source := sourceRow{index: i, cells: cells, objects: in.Nested, nulls: in.Null}
+			source := sourceRow{index: i, cells: cells, objects: in.Nested, nulls: in.Null, values: values}
 			row = s.reader.checkedRow(source, i > 0 && i == s.Count-1 && s.Err == nil)
 		}
 		if row.JSONNumbers = numbers; !yield(row, nil) {

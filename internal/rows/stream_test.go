@@ -40,6 +40,9 @@ func readBoth(
 ) (*rows.List, error) {
 	t.Helper()
 	want, wantErr := rows.Read(raw, m, texts, o)
+	for i := 0; wantErr == nil && i < len(want.Rows); i++ {
+		checkParsed(t, m, &want.Rows[i])
+	}
 	if ingest.IsWorkbook(raw) || strings.HasPrefix(string(raw), "[") || o.Limit > 0 || o.Sheet != "" {
 		return want, wantErr
 	}
@@ -48,6 +51,7 @@ func readBoth(
 	if err == nil {
 		got = s.List
 		for row, failed := range s.All(0) {
+			checkParsed(t, m, &row)
 			row.JSONNumbers = nil
 			got.Rows, err = append(got.Rows, row), failed
 		}

@@ -92,9 +92,9 @@ func (r *reader) ignores(name string) bool {
 	return ingest.HasColumn(name, r.options.Ignore) || ingest.HasColumn(root, r.options.Ignore)
 }
 
-// notices describes the values of a row that its request d lacks, and that may have been meant for
+// notices describes the values of a row that its request lacks, and that may have been meant for
 // it.
-func (r *reader) notices(row sourceRow, d document) (notices []string) {
+func (r *reader) notices(row sourceRow) (notices []string) {
 	omitted := r.omitted[row.index]
 	if omitted.conflicting != nil {
 		notices = append(notices, fmt.Sprintf("not used: %s, because another key gives the same input "+
@@ -105,7 +105,7 @@ func (r *reader) notices(row sourceRow, d document) (notices []string) {
 	if omitted.unknown == nil && !slices.ContainsFunc(r.spare, filled) {
 		return notices
 	}
-	missing, unstated := r.gaps(row, d)
+	missing, unstated := r.gaps(row)
 	if missing == nil {
 		return notices
 	}
@@ -149,7 +149,7 @@ func (r *reader) notices(row sourceRow, d document) (notices []string) {
 
 // gaps returns the inputs that a request lacks. unstated reports that one of them may stand under
 // any other key. A blank cell or a null rules that out, because it has the right name.
-func (r *reader) gaps(row sourceRow, d document) (missing []string, unstated bool) {
+func (r *reader) gaps(row sourceRow) (missing []string, unstated bool) {
 	null := make(map[place]bool)
 	for _, name := range row.nulls {
 		if to, ok := r.inputOf(name); ok {
@@ -166,18 +166,14 @@ func (r *reader) gaps(row sourceRow, d document) (missing []string, unstated boo
 	}
 
 	for _, f := range r.manifest.Request {
-		if f.Type != abi.FieldNumbers {
-			if d[f.Name] == nil {
-				add(place{field: f.Name})
-			}
-			continue
+		keys := []string{""}
+		if f.Type == abi.FieldNumbers {
+			keys = f.Keys[r.form.valueAt(row.values, place{field: f.KeysBy}).text]
 		}
 
-		numbers, _ := d[f.Name].(document)
-		selected, _ := d[f.KeysBy].(string)
-		for _, key := range f.Keys[selected] {
-			if numbers[key] == nil {
-				add(place{f.Name, key})
+		for _, key := range keys {
+			if to := (place{f.Name, key}); !r.form.valueAt(row.values, to).given() {
+				add(to)
 			}
 		}
 	}

@@ -41,11 +41,13 @@ func Values(pairs []string, m *abi.Manifest, texts *about.Section, o Options) ([
 		return nil, err
 	}
 
-	request, notices, err := r.request(sourceRow{cells: r.table.Rows[0]})
-	if notices != nil {
-		return nil, &ingest.InputError{Text: notices[0]}
+	r.form = r.newForm()
+	var row Row
+	err := r.request(sourceRow{cells: r.table.Rows[0], values: r.form.newValues()}, &row)
+	if row.Notices != nil {
+		return nil, &ingest.InputError{Text: row.Notices[0]}
 	}
-	return request, err
+	return row.Request, err
 }
 
 // HasUnknownCategory reports whether a request has a text that is not among its field's categories.
@@ -126,7 +128,7 @@ func (r *reader) looseDocument(cells []ingest.Cell) (document, error) {
 		if !known {
 			to = unknownPlace(r.manifest, r.table.Columns[i].Text)
 		} else if !r.cannotTake(to, c) {
-			if read, there, err := r.cell(to, c); err == nil && !there {
+			if read, err := r.cell(r.feedOf(to), &c); err == nil && !read.given() {
 				continue
 			} else if err == nil {
 				v = read
@@ -140,7 +142,17 @@ func (r *reader) looseDocument(cells []ingest.Cell) (document, error) {
 		}
 		sources[to] = i
 	}
-	return d, r.addElements(d, cells)
+
+	for _, f := range r.manifest.Request {
+		array, err := r.joinElements(f.Name, cells)
+		if err != nil {
+			return nil, err
+		}
+		if array.given() {
+			d[f.Name] = array
+		}
+	}
+	return d, nil
 }
 
 func (d document) lacksNumbers(f abi.Field) bool {
@@ -188,7 +200,7 @@ func unknownPlace(m *abi.Manifest, name string) place {
 	return place{field: name} // A member of {"dose":{"old":2}} must not become the dose.
 }
 
-// document is a request before it is written as JSON.
+// document is a request that [Loosen] has rearranged. It can have members that the schema lacks.
 type document map[string]any
 
 // set puts a value in its place, and reports whether that was free.

@@ -74,8 +74,12 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 					"%s has a comma, which is ambiguous; write a number such as 1250.5", table.Columns[k]))
 			}
 		}
-		notices := slices.Concat(row.Notices, shared)
-		list[i] = client.Row{Request: row.Request, Err: row.Err, Notices: notices}
+
+		// The copy keeps the row's parsed request, but nothing that refers to the call's text.
+		list[i] = row
+		list[i].Line, list[i].Cells, list[i].Verbatim = 0, nil, nil
+		list[i].Label, list[i].Original = "", ""
+		list[i].Notices = slices.Concat(row.Notices, shared)
 		if c.recorded != nil {
 			c.noteIdentifiers(i, &list[i], table.Columns, row.Cells)
 		}
