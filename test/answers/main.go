@@ -176,6 +176,7 @@ func (b *brain) ask(ctx context.Context, g guest, row rows.Row) (none result, er
 			out.Effects[name] = r.Gain * results[about.ReasonOutput(i)][0]
 		}
 	}
+	m.AddDecodedInput(results, inputs)
 	out.Answer, err = g.RunDecode(ctx, args, results)
 	return out, err
 }

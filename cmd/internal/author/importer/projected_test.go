@@ -50,6 +50,29 @@ func TestProjectedRows(t *testing.T) {
 	}
 }
 
+func TestScoresOnly(t *testing.T) {
+	t.Parallel()
+	for name, outputs := range map[string]int{"linear": 1, "linear with an imputer": 1, "two layers": 2} {
+		p, c := &plane{}, cornerModels[name]
+		o := sealed(p.options(t, tableOf(scatter(60), "", nil), c.build(p)))
+		o.ChooseBits, o.MaxError, o.ScoresOnly = true, 100, true
+		d := converted(t, o)
+		if got := len(d.Manifest().Outputs); got != outputs {
+			t.Fatalf("%s has %d outputs, want %d", name, got, outputs)
+		}
+
+		ask := d.BoundedAsker(t)
+		for i := range 100 {
+			radius := math.Pow(100, float64(i%5)/4)
+			u, v := radius*math.Cos(float64(i)), radius*math.Sin(float64(i))
+			got, stated := ask(fmt.Sprintf(`{"features":{"u":%v,"v":%v}}`, u, v))
+			if want := c.want(u, v); !(math.Abs(got-want) <= stated) {
+				t.Fatalf("%s: got %v ± %v, want %v", name, got, stated, want)
+			}
+		}
+	}
+}
+
 func TestAxesDoNotDependOnWeights(t *testing.T) {
 	t.Parallel()
 	axes := func(weight float32) string {

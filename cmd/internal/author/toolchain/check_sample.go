@@ -107,6 +107,7 @@ func (c *checker) answer(
 		s.faulty = false
 		return fmt.Errorf("a client would reject it: %w", err)
 	}
+	m.AddDecodedInput(results, s.Inputs)
 	a, err := p.module.WithRequest(request).RunDecode(ctx, args, results)
 	if s.decode, s.Log, s.Outputs = c.last, s.Log+c.last.Log, results; err != nil {
 		return fmt.Errorf("decode: %w", err)

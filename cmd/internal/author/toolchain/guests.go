@@ -186,6 +186,7 @@ func (c comparison) ask(
 		results, refusal = fhe.EvalClear(c.programs[name], c.model, inputs)
 	}
 	if refusal == nil {
+		module.Manifest().AddDecodedInput(results, inputs)
 		a, refusal = module.RunDecode(ctx, args, results)
 	}
 	return a, refusal, ctx.Err()

@@ -45,8 +45,9 @@ func (d *Draft) Rounder() func(map[string][]float64) map[string][]float64 {
 		return nil
 	}
 	random := rand.New(learn.NewRandom(1)) //nolint:gosec // It only simulates.
-	return func(results map[string][]float64) map[string][]float64 {
-		results = d.rounding.Simulate(results, random)
+	return func(exact map[string][]float64) map[string][]float64 {
+		results := d.rounding.Simulate(exact, random)
+		d.Manifest.AddDecodedInput(results, exact)
 		for i := 0; i < len(d.Manifest.Outputs) && d.Noise > 0; i++ {
 			results[d.Manifest.Outputs[i].Name][0] += d.Noise * random.NormFloat64()
 		}

@@ -2,6 +2,7 @@ package draft
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -87,7 +88,9 @@ func (w *Twin) Results(request []byte) (map[string][]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.program.EvalWithin(vectors, w.Manifest.Outputs, w.factorMax)
+	results, err := w.program.EvalWithin(vectors, w.Manifest.Outputs, w.factorMax)
+	w.Manifest.AddDecodedInput(results, vectors)
+	return results, err
 }
 
 // Decode returns the answer that the client makes of the node's results.
@@ -122,7 +125,7 @@ func (w *Twin) Disturbed(results map[string][]float64, bits, label int) []map[st
 
 	var out []map[string][]float64
 	for _, s := range signs {
-		variant := make(map[string][]float64)
+		variant := maps.Clone(results)
 		score := 0
 		for _, o := range w.Manifest.Outputs {
 			values := slices.Clone(results[o.Name])

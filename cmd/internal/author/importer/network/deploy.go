@@ -169,7 +169,7 @@ func (s *search) files(t *inputs.Table, f *fitted, w *writer, dots bool) *draft.
 		Decode: s.DecodeLines(f.decoding(), m.Outputs),
 	}
 	if f.sphere != nil {
-		f.sphere.declare(d, w.results[factorAtom])
+		f.sphere.declare(d, w.results[factorAtom], f.keepsFactor)
 	}
 	for i := range m.Inputs {
 		if dots {

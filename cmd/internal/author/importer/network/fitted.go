@@ -21,6 +21,8 @@ type fitted struct {
 	// over is nil unless the client divides the scores, and sphere unless it projects its vector.
 	over   *over
 	sphere *sphere
+	// keepsFactor is set if the client keeps the sphere's factor, so that the node need not return it.
+	keepsFactor bool
 	// errors is nil unless the network is sealed and projected. It bounds the error that
 	// the polynomials cause in each score, before the gain.
 	errors []float64

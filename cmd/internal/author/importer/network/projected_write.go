@@ -47,7 +47,15 @@ func (w *writer) projectedDots(f *fitted) {
 	w.fracMax = dotFraction(largest)
 	w.inputs(f)
 	w.separately(a, true)
-	w.results[factorAtom] = w.weighted(recipe.Dot, []float64{1}, draft.FactorVector)
+	w.echo(f, recipe.Dot)
+}
+
+// echo writes the result that returns the factor, unless the client keeps that. In a block, an
+// input cannot be an output, so the factor is multiplied by 1.
+func (w *writer) echo(f *fitted, product string) {
+	if !f.keepsFactor {
+		w.results[factorAtom] = w.weighted(product, []float64{1}, draft.FactorVector)
+	}
 }
 
 // series writes a Chebyshev series for a vector of that length. One beyond [abi.PolyDegreeMax] must

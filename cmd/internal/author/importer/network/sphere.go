@@ -161,21 +161,27 @@ func (s *sphere) absorb(p num.Matrix, bias []float64) num.Matrix {
 	return p.Widened(len(s.Axes) / 2)
 }
 
-// declare adds the projection to a draft. Decoding has no access to the request, so the factor goes
-// to the node as an input and comes back as an output, which is the result echo.
-func (s *sphere) declare(d *draft.Draft, echo string) {
+// declare adds the projection to a draft. The factor goes to the node as an input. Unless the client
+// keeps it for decoding, it comes back as an output, which is the result echo.
+func (s *sphere) declare(d *draft.Draft, echo string, kept bool) {
 	m := d.Manifest
 	r := d.Recipe
 	m.Inputs = append(m.Inputs, abi.Input{
 		Name: draft.FactorVector, Packing: abi.PackSlots, Length: 1, Bound: 1,
 	})
-	m.Outputs = append(m.Outputs, abi.Output{Name: draft.FactorVector, Length: 1, Bound: 1})
 	r.Encode = append(r.Encode, &recipe.Vector{Name: draft.FactorVector, Length: 1},
 		(*recipe.Sphere)(s))
-	r.Infer = append(r.Infer, &recipe.Output{Output: draft.FactorVector, A: echo})
+
 	// The line divides the scores by a square root, so it is needed twice.
 	root := &recipe.Over{Output: draft.FactorVector, Gain: 1, Least: recipe.SphereFactorMin / 2}
-	r.Decode = slices.Insert(r.Decode, len(m.Outputs)-1, recipe.Line(root), recipe.Line(root))
+	r.Decode = slices.Insert(r.Decode, len(m.Outputs), recipe.Line(root), recipe.Line(root))
+
+	if kept {
+		m.Model.Sealed.DecodedInput = draft.FactorVector
+		return
+	}
+	m.Outputs = append(m.Outputs, abi.Output{Name: draft.FactorVector, Length: 1, Bound: 1})
+	r.Infer = append(r.Infer, &recipe.Output{Output: draft.FactorVector, A: echo})
 }
 
 // atoms returns the atoms that the client makes of its vectors x. A nil sphere changes nothing.

@@ -70,8 +70,7 @@ func (w *writer) network(f *fitted, slots int) error {
 	for i, l := range f.layers {
 		if l.kind == graph.StepScores && f.errors != nil {
 			w.separately(l.arguments[0], false)
-			// In a block, an input cannot be an output.
-			w.results[factorAtom] = w.weighted(recipe.Scale, []float64{1}, draft.FactorVector)
+			w.echo(f, recipe.Scale)
 			break
 		}
 
