@@ -3,10 +3,12 @@
 import json
 import pickle
 import subprocess
+from pathlib import Path
 
 import lightgbm
 import numpy as np
 import pandas as pd
+from sklearn.linear_model import LinearRegression
 
 import cerberus_host as cerberus
 from cerberus_host._process import find_program
@@ -55,6 +57,22 @@ class ControlsTest(Case):
         deleted = json.loads(shared_node().run("keys", "replace", "cheap", "--json"))
         after = json.loads(shared_node().run("keys", "list", "--json"))
         self.assertEqual((len(deleted), after), (1, [key for key in before if key not in deleted]))
+
+    def test_short_answers(self):
+        """A client that keeps a linear model's factor has it for rows and controls alike."""
+        X, known, rows = (applicants(n, n)[["debt", "years"]] for n in (400, 40, 50))
+        y = 3 * X.debt - X.years
+        model = LinearRegression().fit(X, y)
+        module = export(model, X, y, "short", sealed=True, scores_only=True)
+        shared_node().run("seal", "publish", module)
+
+        scores = shared_client().ask("short", known)
+        got = shared_client().ask("short", rows, controls=(known, scores))
+        errors = np.abs(got["answer"] - model.predict(rows))
+        self.assertTrue((errors <= got["stated error"]).all())
+        self.assertLess(errors.max(), 0.01)
+        manifest = json.loads((Path(module).with_suffix("") / "manifest.json").read_text())
+        self.assertEqual([output["name"] for output in manifest["outputs"]], ["score"])
 
     def test_cost(self):
         """The cost and the result include the controls, and disclosed rows do not serve."""
