@@ -125,7 +125,8 @@ func wideModel(t *testing.T) *Brain {
 	m.Inputs[0].Length, m.Outputs[0].Length = wideColumns, 2
 	module = hosttest.Attach(t, module, m)
 
-	b := &Brain{client: newTestClient(t), mu: ctxmutex.New(), manifest: m, module: abi.SumDigest(module)}
+	b := &Brain{client: newTestClient(t), mu: ctxmutex.New(), manifest: m}
+	b.module = abi.SumDigest(module)
 	source := `{"about":1,"languages":{"en":{"warn_missing":true,"inputs":{` + inputs[1:] + `}}}}`
 	b.texts, err = about.ParseSource([]byte(source), m)
 	check()

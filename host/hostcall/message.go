@@ -28,9 +28,8 @@ func (m Message) Request() *Request {
 }
 
 func numberField(name string, v float64) requestField {
-	return requestField{
-		name: name, positions: positionsOf([]string{""}), Value: Value{Given: true, Numbers: []float64{v}},
-	}
+	given := Value{Given: true, Numbers: []float64{v}}
+	return requestField{name: name, positions: positionsOf([]string{""}), Value: given}
 }
 
 // messageField returns a field that the host adds to the request of a language Brain.

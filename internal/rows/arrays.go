@@ -164,7 +164,7 @@ func (r *reader) array(f abi.Field, c ingest.Cell) ([]float64, error) {
 	return elements, nil
 }
 
-// joinElements returns the array whose elements have their own cells, or zero if they have no values.
+// joinElements returns the array whose elements have their own cells, or zero if all are missing.
 func (r *reader) joinElements(field string, cells []ingest.Cell) (value, error) {
 	columns := r.elements[field]
 	given := func(i int) bool { return !ingest.Missing(cells[i].Text) }

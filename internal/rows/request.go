@@ -16,7 +16,7 @@ import (
 type form struct {
 	// feeds has that of each column, or nil.
 	feeds []*feed
-	slots  map[place]int
+	slots map[place]int
 	// members has the manifest's fields, in the order in which package json writes their names.
 	members []member
 	// schema is nil if documents need more than parsing, as those with pictures do.
@@ -79,7 +79,9 @@ func (r *reader) newForm() *form {
 	for i := range r.manifest.Request {
 		f.members = append(f.members, f.newMember(i, &r.manifest.Request[i], places))
 	}
-	slices.SortFunc(f.members, func(a, b member) int { return cmp.Compare(a.field.Name, b.field.Name) })
+	slices.SortFunc(f.members, func(a, b member) int {
+		return cmp.Compare(a.field.Name, b.field.Name)
+	})
 
 	isPicture := func(f abi.Field) bool { return r.texts.Image(f.Name) != nil }
 	if !slices.ContainsFunc(r.manifest.Request, isPicture) {

@@ -73,8 +73,8 @@ type Row struct {
 	Cells []string
 	// Request is a document for the Brain, nil if Err says why there is none.
 	Request []byte
-	// Parsed is the result of parsing Request. It is nil if that would fail, or if the row has a picture
-	// or a whole request in a cell. Its ranges are not checked.
+	// Parsed is the result of parsing Request. It is nil if that would fail, or if the row has a
+	// picture or a whole request in a cell. Its ranges are not checked.
 	Parsed *hostcall.Request
 	// Label is the right answer as it is written, Original that of the other model.
 	Label, Original string

@@ -64,7 +64,8 @@ Members do not check that estimate against the Plan.
   ` + "`_`, `-` and `.`" + `.
 - ` + "`request_number`" + ` also reads a boolean field, with an empty key, as 1 or 0. It reads an element
   of an array field with its index as the key, in decimal from 0 and without leading zeros.
-- ` + "`result`" + ` also reads the input that the manifest names in ` + "`model.sealed.decoded_input`" + `.
+- ` + "`result`" + ` also reads the input that the manifest names in
+  ` + "`model.sealed.decoded_input`" + `.
 - A handle is an index (bits 0-31) and a generation (bits 32-62). Both are determined by
   the entry point and the order of calls; a handle from another run is rejected.
 - A function returns ` + "`phase`" + ` if it is called from an entry point that it does not list. Every

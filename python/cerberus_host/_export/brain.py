@@ -24,7 +24,7 @@ ARGUMENTS = {
     "omit --sealed": "omit sealed=True",
     "pass --bootstrap": "pass bootstrap=True",
     "--garbled": "garbled=True",
-    "--scores-only": "scores_only=True",
+    "--short-answers": "short_answers=True",
     "--round-cuts": "round_cuts",
     "--public-cuts": "public_cuts=True",
     "--public-last-steps": "public_last_steps=True",
@@ -59,7 +59,7 @@ def export(
     version: str = "",
     sealed: bool = False,
     garbled: bool = False,
-    scores_only: bool = False,
+    short_answers: bool = False,
     public_cuts: bool = False,
     round_cuts: int | None = None,
     bootstrap: bool = False,
@@ -107,8 +107,8 @@ def export(
     in milliseconds and without keys. But each answer has megabytes, three more sizes become public,
     and a quantum computer could read the model from a recorded answer.
 
-    scores_only nearly halves the traffic of a sealed linear model. Its buyers and members then need
-    this release or a later one.
+    short_answers nearly halves the traffic of a sealed linear model. Its buyers and members then
+    need this release or a later one.
 
     bootstrap admits deep and recurrent networks and max pooling. An answer then takes up to
     minutes, and has no proof.
@@ -142,7 +142,7 @@ def export(
 
     switches = {
         "garbled": garbled,
-        "scores_only": scores_only,
+        "short_answers": short_answers,
         "public_cuts": public_cuts,
         "public_last_steps": public_last_steps,
         "allow_reversed": allow_reversed,
@@ -193,7 +193,7 @@ def export(
         f"--version={version}": version,
         "--sealed": sealed,
         "--garbled": garbled,
-        "--scores-only": scores_only,
+        "--short-answers": short_answers,
         "--public-cuts": public_cuts,
         f"--round-cuts={round_cuts}": round_cuts,
         "--bootstrap": bootstrap,

@@ -63,7 +63,7 @@ class ControlsTest(Case):
         X, known, rows = (applicants(n, n)[["debt", "years"]] for n in (400, 40, 50))
         y = 3 * X.debt - X.years
         model = LinearRegression().fit(X, y)
-        module = export(model, X, y, "short", sealed=True, scores_only=True)
+        module = export(model, X, y, "short", sealed=True, short_answers=True)
         shared_node().run("seal", "publish", module)
 
         scores = shared_client().ask("short", known)

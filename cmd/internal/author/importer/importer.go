@@ -46,8 +46,8 @@ func (f Format) compile(ctx context.Context, o spec.Options) (*report.Report, er
 	if err != nil {
 		return nil, err
 	}
-	if _, kept := d.Manifest.DecodedInput(); o.ScoresOnly && !kept {
-		d.Report.Warnings = append(d.Report.Warnings, "--scores-only has no effect, because the model "+
+	if _, kept := d.Manifest.DecodedInput(); o.ShortAnswers && !kept {
+		d.Report.Warnings = append(d.Report.Warnings, "--short-answers has no effect, because the model "+
 			"is not a linear one that states each row's error")
 	}
 	return d.Write(ctx)

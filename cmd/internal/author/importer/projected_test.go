@@ -50,12 +50,13 @@ func TestProjectedRows(t *testing.T) {
 	}
 }
 
-func TestScoresOnly(t *testing.T) {
+func TestShortAnswers(t *testing.T) {
 	t.Parallel()
-	for name, outputs := range map[string]int{"linear": 1, "linear with an imputer": 1, "two layers": 2} {
+	models := map[string]int{"linear": 1, "linear with an imputer": 1, "two layers": 2}
+	for name, outputs := range models {
 		p, c := &plane{}, cornerModels[name]
 		o := sealed(p.options(t, tableOf(scatter(60), "", nil), c.build(p)))
-		o.ChooseBits, o.MaxError, o.ScoresOnly = true, 100, true
+		o.ChooseBits, o.MaxError, o.ShortAnswers = true, 100, true
 		d := converted(t, o)
 		if got := len(d.Manifest().Outputs); got != outputs {
 			t.Fatalf("%s has %d outputs, want %d", name, got, outputs)

@@ -150,8 +150,8 @@ func sealedImportFlags(c *cobra.Command, o *spec.Options) {
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.BoolVar(&o.Garbled, "garbled", false,
 		"with --sealed trees: allow fast garbled rows, which are not post-quantum (experimental)")
-	f.BoolVar(&o.ScoresOnly, "scores-only", false,
-		"with a --sealed linear model: shorten its answers; older programs refuse the Brain")
+	f.BoolVar(&o.ShortAnswers, "short-answers", false,
+		"with a --sealed linear model: return only the scores; older programs refuse that")
 	f.IntVar(&o.AnswerBits, "answer-bits", spec.DefaultAnswerBits,
 		"for a sealed ONNX model: bits of each score, 8 to 16; most models choose from 12 to 16")
 	f.IntVar(&o.Grid, "grid", 0,

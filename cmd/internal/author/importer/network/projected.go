@@ -179,7 +179,7 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 // both the values and the errors of the polynomials from layer to layer.
 func (s *search) projected(degrees []int) *fitted {
 	f := &fitted{degrees: degrees, sphere: s.network.sphere, gain: 1}
-	f.keepsFactor = s.Options.ScoresOnly && len(s.network.layers) == 1
+	f.keepsFactor = s.Options.ShortAnswers && len(s.network.layers) == 1
 	values := map[string][]span{}
 	errs := map[string][]span{}
 	sizes := map[string][]float64{}

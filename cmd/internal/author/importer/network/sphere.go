@@ -161,8 +161,8 @@ func (s *sphere) absorb(p num.Matrix, bias []float64) num.Matrix {
 	return p.Widened(len(s.Axes) / 2)
 }
 
-// declare adds the projection to a draft. The factor goes to the node as an input. Unless the client
-// keeps it for decoding, it comes back as an output, which is the result echo.
+// declare adds the projection to a draft. The factor goes to the node as an input. Unless the
+// client keeps it for decoding, it comes back as an output, which is the result echo.
 func (s *sphere) declare(d *draft.Draft, echo string, kept bool) {
 	m := d.Manifest
 	r := d.Recipe

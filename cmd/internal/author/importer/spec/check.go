@@ -48,8 +48,8 @@ func (o Options) checkSealed() error {
 			fmt.Sprintf("--grid needs --sealed and a number from 1 to %d", GridMax), "omit --grid",
 		}
 
-	case o.ScoresOnly && !o.Sealed:
-		return Problem{"--scores-only applies only to sealed linear models", "add --sealed"}
+	case o.ShortAnswers && !o.Sealed:
+		return Problem{"--short-answers applies only to sealed linear models", "add --sealed"}
 	case !o.Sealed:
 	case o.AnswerBits < abi.AnswerBitsMin || o.AnswerBits > abi.AnswerBitsMax:
 		return Problem{

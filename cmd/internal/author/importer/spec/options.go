@@ -71,8 +71,9 @@ type Options struct {
 	AnswerBits int
 	// Garbled is the consent to garbled rows of sealed exact trees.
 	Garbled bool
-	// ScoresOnly keeps the factor of a sealed linear model on the client, which older clients refuse.
-	ScoresOnly bool
+	// ShortAnswers leaves the factor of a sealed linear model with the client. Older clients refuse
+	// such a Brain.
+	ShortAnswers bool
 	// ChooseBits lets exact trees and projected models take more than AnswerBits.
 	ChooseBits bool
 	// Grid, if not 0, moves the thresholds of sealed trees to a public grid. It is the number of
