@@ -172,6 +172,9 @@ func callPrices() []limit {
 		if len(p.Lengths) == 0 {
 			price = fmt.Sprint(p.Base)
 		}
+		if p.Name == "request_numbers" {
+			price += fmt.Sprintf(" of the name and the keys, and %d per key", p.PerByte*p.Lengths[2].Bytes)
+		}
 		i := slices.IndexFunc(rows, func(l limit) bool { return l.value == price })
 		if i < 0 {
 			rows = append(rows, limit{"`" + p.Name + "`", price})

@@ -19,11 +19,10 @@ type host struct {
 }
 
 var (
-	_ brain.Host        = (*host)(nil)
-	_ brain.CurvesHost  = (*host)(nil)
-	_ brain.DeepHost    = (*host)(nil)
-	_ brain.ForestHost  = (*host)(nil)
-	_ brain.NumbersHost = (*host)(nil)
+	_ brain.Host       = (*host)(nil)
+	_ brain.CurvesHost = (*host)(nil)
+	_ brain.DeepHost   = (*host)(nil)
+	_ brain.ForestHost = (*host)(nil)
 )
 
 // functions returns the host ABI by name. All runs share the map, and only read it.
@@ -136,23 +135,6 @@ func (h *host) RequestNumber(name, key string, out *float64) int32 {
 	return int32(result)
 }
 
-func (h *host) RequestNumbers(name, keys string, buf []float64) int32 {
-	h.begin()
-	p, n := h.text(name)
-	kp, kn := h.text(keys)
-	at := h.room(8*len(buf), nil)
-	result := h.call("request_numbers", p, n, kp, kn, at, uint64(len(buf)))
-	h.readNumbers(at, buf)
-	return int32(result)
-}
-
-// readNumbers copies numbers out of memory.
-func (h *host) readNumbers(at uint64, buf []float64) {
-	for i := range buf {
-		buf[i] = math.Float64frombits(binary.LittleEndian.Uint64(h.memory[at+8*uint64(i):]))
-	}
-}
-
 func (h *host) EncodePut(name string, offset int32, values []float64) int32 {
 	h.begin()
 	p, n := h.text(name)
@@ -227,7 +209,9 @@ func (h *host) Result(name string, buf []float64) int32 {
 	p, n := h.text(name)
 	at := h.room(8*len(buf), nil)
 	result := h.call("result", p, n, at, uint64(len(buf)))
-	h.readNumbers(at, buf)
+	for i := range buf {
+		buf[i] = math.Float64frombits(binary.LittleEndian.Uint64(h.memory[at+8*uint64(i):]))
+	}
 	return int32(result)
 }
 

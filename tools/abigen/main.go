@@ -60,8 +60,6 @@ func generate(root string) ([]file, error) {
 		{"sdk-wasm/go/vector_curves_gen_wasip1.go", curvesStubs},
 		{"sdk-wasm/go/vector_forest_gen.go", forestInterface},
 		{"sdk-wasm/go/vector_forest_gen_wasip1.go", forestStubs},
-		{"sdk-wasm/go/vector_request_gen.go", numbersInterface},
-		{"sdk-wasm/go/vector_request_gen_wasip1.go", numbersStubs},
 		{"sdk-wasm/go/abi_gen.go", sdkConstants},
 		{"sdk-wasm/go/imports_gen_wasip1.go", importStubs},
 		{"sdk-wasm/go/language_gen.go", languageInterface},

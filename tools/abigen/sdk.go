@@ -81,16 +81,6 @@ func forestInterface(rows []row, _ map[string]string) ([]byte, error) {
 	return source(&b)
 }
 
-// numbersInterface makes the Go form of the function "request_numbers".
-func numbersInterface(rows []row, _ map[string]string) ([]byte, error) {
-	var b bytes.Buffer
-	b.WriteString(header + "package brain\n\n")
-	writeComment(&b, "", "NumbersHost holds the host function behind [NumbersIn]. A [Host] that "+
-		"runs a Brain with it natively must also implement it.")
-	writeInterface(&b, "NumbersHost", rowsOf(rows, "NumbersHost"))
-	return source(&b)
-}
-
 // rowsOf returns the functions of the named interface of the SDK. The interfaces have separate
 // types in a guest too, because the linker keeps the method table of every type that a module uses:
 // another method would change the digest of every Brain.
@@ -107,8 +97,8 @@ func rowsOf(rows []row, name string) []row {
 			in = "DeepHost"
 		case "forest":
 			in = "ForestHost"
-		case "request_numbers":
-			in = "NumbersHost"
+		case "request_numbers": // Even its unused declaration changes digests, so guests import it.
+			continue
 		}
 		if in == name {
 			out = append(out, r)
@@ -198,15 +188,6 @@ func forestStubs(rows []row, _ map[string]string) ([]byte, error) {
 	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
 	writeComment(&b, "", "guestForestHost is the ForestHost of a module: its method is one import.")
 	writeStubs(&b, "guestForestHost", rowsOf(rows, "ForestHost"))
-	return source(&b)
-}
-
-// numbersStubs is like importStubs for the function "request_numbers".
-func numbersStubs(rows []row, _ map[string]string) ([]byte, error) {
-	var b bytes.Buffer
-	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
-	writeComment(&b, "", "guestNumbersHost is the NumbersHost of a module: its method is one import.")
-	writeStubs(&b, "guestNumbersHost", rowsOf(rows, "NumbersHost"))
 	return source(&b)
 }
 

@@ -107,7 +107,9 @@ func (e *encoder) release(r *row) {
 // fill reads the request, and follows all lines.
 func (e *encoder) fill(r *row, req *brain.Request) error {
 	for _, f := range e.numberFields {
-		f.read(r, req)
+		if err := f.read(r, req); err != nil {
+			return err
+		}
 	}
 	for _, f := range e.textFields {
 		f.read(r, req)

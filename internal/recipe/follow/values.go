@@ -57,17 +57,18 @@ func (s *resolver) declareValue(line recipe.Line) {
 // A numberField has the keys of a field that the lines use.
 type numberField struct {
 	name string
-	// keys are in the form that [brain.NumbersIn] takes, and positions has the index of each in a row.
+	// keys each end with a zero byte, and positions has the index of each in a row.
 	keys      strings.Builder
 	positions []int
 }
 
-func (f *numberField) read(r *row, req *brain.Request) {
+func (f *numberField) read(r *row, req *brain.Request) error {
 	numbers := r.read[:len(f.positions)]
-	brain.NumbersIn(req, f.name, f.keys.String(), numbers)
+	err := readNumbers(req, f.name, f.keys.String(), numbers)
 	for i, at := range f.positions {
 		r.numbers[at] = numbers[i]
 	}
+	return err
 }
 
 // numberAt returns the index in a row of a number of the request, or of a computed one.
