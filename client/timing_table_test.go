@@ -188,19 +188,22 @@ func TestUnusualRowsFitTheBudget(t *testing.T) {
 		}
 
 		var enc *encoded
-		needs := b.measureShared(ctx, p.guest, func(s *share) {
-			enc = &encoded{derived: d}
-			b.noteRequest(req, enc)
-			err = b.encodeOne(ctx, s, req, enc)
-		})
+		measure := func() time.Duration {
+			return b.measureShared(ctx, p.guest, func(s *share) {
+				enc = &encoded{derived: d}
+				b.noteRequest(req, enc)
+				err = b.encodeOne(ctx, s, req, enc)
+			}).Warm
+		}
+		needs := min(measure(), measure(), measure()) // Other goroutines may allocate too.
 		if refusal := fmt.Sprint(enc.refused); err != nil || (c.refusal == "") != (enc.refused == nil) ||
 			!strings.Contains(refusal, c.refusal) {
 			t.Errorf("%s: the refusal is %s, and the error %v", name, refusal, err)
 		}
 
 		// Both are twice the work. A row may use two thirds of its budget, which leaves room for load.
-		if 3*needs.Warm > 4*p.Encode.Warm {
-			t.Errorf("%s: a row takes %v of its budget of %v", name, needs.Warm/2, p.Encode.Warm)
+		if 3*needs > 4*p.Encode.Warm {
+			t.Errorf("%s: a row takes %v of its budget of %v", name, needs/2, p.Encode.Warm)
 		}
 	}
 }
