@@ -97,6 +97,8 @@ func rowsOf(rows []row, name string) []row {
 			in = "DeepHost"
 		case "forest":
 			in = "ForestHost"
+		case "request_numbers": // Even its unused declaration changes digests, so guests import it.
+			continue
 		}
 		if in == name {
 			out = append(out, r)
