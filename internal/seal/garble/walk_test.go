@@ -34,7 +34,7 @@ func TestWalkTime(t *testing.T) {
 	for name, c := range map[string]struct {
 		walkCase
 
-		micros time.Duration
+		micros int
 	}{
 		"one output":     {walkCase{2 << 20, 1, 1024, 640}, 740},
 		"three outputs":  {walkCase{2 << 20, 3, 1024, 640}, 1060},
@@ -42,7 +42,7 @@ func TestWalkTime(t *testing.T) {
 		"more steps":     {walkCase{10 << 20, 1, 8192, 6144}, 6244},
 		"a large answer": {walkCase{11 << 20, 1, 8192, 6144}, 12388},
 	} {
-		if got := c.face(t).WalkTime(); got != c.micros*time.Microsecond {
+		if got := c.face(t).WalkTime(); got != time.Duration(c.micros)*time.Microsecond {
 			t.Errorf("%s: got %v, want %d µs", name, got, c.micros)
 		}
 	}
