@@ -181,7 +181,7 @@ def measure_tables(sides: Sequence[Side], options: argparse.Namespace) -> Lines:
         lines.append(ratio_line("÷ current", longer, new, 10))
 
     for costs in imported:
-        lines.append(table_line("current, imported anew", rows, costs))
+        lines.append(table_line("current, with `--short-answers`", rows, costs))
         lines.append(ratio_line("÷ reference", costs, old))
     return lines
 
@@ -265,7 +265,7 @@ def measure_model(name: str, options: argparse.Namespace, directory: Path) -> di
             others = []
             if name == "linear" and "imported" in options.cases:
                 fresh = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-                imported = Sample(name, options.data, options.program, fresh)
+                imported = Sample(name, options.data, options.program, fresh, short_answers=True)
                 others.append(Side(stack, options.program, imported))
 
             results["rows"] = measure_tables(sides + others, options)

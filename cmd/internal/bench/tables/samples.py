@@ -21,8 +21,8 @@ MODELS = {
 class Sample:
     """A sealed model, with rows and the library's probabilities for them."""
 
-    def __init__(self, name: str, data: str, program: str, directory: Path) -> None:
-        """Train and export the model, unless the directory has it."""
+    def __init__(self, name: str, data: str, program: str, directory: Path, **flags: bool) -> None:
+        """Train and export the model with some further flags, unless the directory has it."""
         self.name = name
         self.garbled = name != "linear"
         self.module = (directory / f"{name}.wasm").resolve()
@@ -35,6 +35,7 @@ class Sample:
         if not expected.exists():
             model = measure.models()[MODELS[name]].fit(x[:training], y[:training])
             options: dict[str, Any] = {"out": directory, "program": program, "sealed": True}
+            options |= flags
             cerberus.export(model, x[known], y[known], name, garbled=self.garbled, **options)
             pd.DataFrame(model.predict_proba(scored)).to_csv(expected, index=False)
 
