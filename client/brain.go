@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -123,8 +122,8 @@ type Brain struct {
 	recipe func() *recipe.Recipe
 	// loadTableGuest, if not nil, returns the module that replaces sandbox for the rows of tables.
 	loadTableGuest func(context.Context) (*runtime.Module, error)
-	// form caches [Brain.requestForm].
-	form atomic.Pointer[requestForm]
+	// form is nil unless the Brain was loaded for answering rows: see [Brain.requestForm].
+	form *requestForm
 	// language is nil unless this is a language Brain, which has no model above and no plans.
 	language *languageBrain
 	// sealed is nil unless this is a sealed Brain, which has no model above and no info.

@@ -17,7 +17,7 @@ import (
 func (b *Brain) loadGuest(ctx context.Context, module []byte) (err error) {
 	taken := sync.OnceValue(func() *pack.Taken { return pack.Take(module) })
 	b.recipe = func() *recipe.Recipe { return followedRecipe(taken()) }
-	b.tables = make(map[string]*pace)
+	b.tables, b.form = make(map[string]*pace), b.requestForm()
 
 	loadFastest := func(ctx context.Context) (*runtime.Module, error) {
 		if b.recipe() == nil {

@@ -25,18 +25,15 @@ type requestForm struct {
 	missingCodes map[string][]float32
 }
 
-// requestForm returns the form of the Brain's requests, which is made at its first use.
+// requestForm returns the form of the Brain's requests. It makes one unless loading has kept it.
 func (b *Brain) requestForm() *requestForm {
-	if form := b.form.Load(); form != nil {
-		return form
+	if b.form != nil {
+		return b.form
 	}
-
-	form := &requestForm{
+	return &requestForm{
 		schema: hostcall.NewSchema(b.manifest), noticer: b.texts.Noticer(b.manifest),
 		missingCodes: missingCodesOf(b.texts),
 	}
-	b.form.Store(form)
-	return form
 }
 
 // parse parses a request in any supported format, and extracts its public arguments.

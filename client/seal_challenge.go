@@ -83,6 +83,7 @@ func (c *Client) LoadCommitted(
 		sealed: new(sealedBrain), recipe: lazyRecipe(module),
 	}
 	b.texts, b.textsErr = about.Read(module)
+	b.form = b.requestForm()
 	if err := b.loadFace(module); err != nil {
 		return nil, err
 	}

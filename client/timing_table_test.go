@@ -141,7 +141,7 @@ func wideRequest(columns int, v float64) []byte {
 	for i := range columns {
 		features[fmt.Sprint("c", i)] = v
 	}
-	doc, _ := json.Marshal(map[string]any{"features": features})
+	doc, _ := json.Marshal(map[string]any{"features": features}) //nolint:errchkjson // finite
 	return doc
 }
 

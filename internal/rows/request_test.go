@@ -93,7 +93,7 @@ func TestDocumentsAreThoseOfPackageJSON(t *testing.T) {
 		if err := json.Unmarshal(row.Request, &doc); err != nil {
 			t.Fatalf("line %d: %v; %v", row.Line, row.Err, err)
 		}
-		if want, _ := json.Marshal(doc); !bytes.Equal(row.Request, want) {
+		if want, err := json.Marshal(doc); err != nil || !bytes.Equal(row.Request, want) {
 			t.Fatalf("got %s, want %s", row.Request, want)
 		}
 

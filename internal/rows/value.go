@@ -82,7 +82,7 @@ func (v value) appendJSON(b []byte) []byte {
 }
 
 func appendText(b []byte, text string) []byte {
-	quoted, _ := json.Marshal(text) // It fails for no string.
+	quoted, _ := json.Marshal(text) //nolint:errchkjson // It fails for no string.
 	return append(b, quoted...)
 }
 

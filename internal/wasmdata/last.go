@@ -73,7 +73,7 @@ func findLast(module []byte) (lastSegment, error) {
 			}
 		}
 		if count > 0 {
-			return lastSegment{s, int(count), r.Bytes(first, last), r.Bytes(d.Start, d.End)}, nil
+			return lastSegment{s, count, r.Bytes(first, last), r.Bytes(d.Start, d.End)}, nil
 		}
 	}
 	return lastSegment{}, errors.New("the module has no data segment")
