@@ -4,16 +4,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // boolean reads the cell of a Boolean.
-func (r *reader) boolean(f abi.Field, c ingest.Cell) (value, error) {
+func (r *reader) boolean(f *feed, c ingest.Cell) (value, error) {
 	truth, ok := booleanOf(c.Text)
 	if !ok {
 		var name string
-		name, ok = match(c.Text, []string{"false", "true"}, r.namesOfValues(f))
+		name, ok = f.words.match(c.Text)
 		truth = name == "true"
 	}
 

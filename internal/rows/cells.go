@@ -201,11 +201,11 @@ func (r *reader) cell(to *feed, c *ingest.Cell) (value, error) {
 
 	switch f.Type {
 	case abi.FieldText:
-		return r.text(f, *c)
+		return r.text(to, *c)
 	case abi.FieldEnum:
-		return r.choice(f, *c)
+		return r.choice(to, *c)
 	case abi.FieldBoolean:
-		return r.boolean(*f, *c)
+		return r.boolean(to, *c)
 	case abi.FieldArray:
 		elements, err := r.array(*f, *c)
 		return value{kind: kindArray, elements: elements}, err
@@ -214,13 +214,12 @@ func (r *reader) cell(to *feed, c *ingest.Cell) (value, error) {
 	return r.numberFor(to.place, *c)
 }
 
-func (r *reader) text(f *abi.Field, c ingest.Cell) (value, error) {
-	known := r.texts.Categories(f.Name)
-	if known == nil {
+func (r *reader) text(f *feed, c ingest.Cell) (value, error) {
+	if f.words.known == nil {
 		return textIf(c.Text != "" || !f.Optional, c.Shown()), nil
 	}
 
-	category, ok, err := r.category(c, known, nil)
+	category, ok, err := r.category(c, f.words)
 	switch {
 	case err != nil:
 		return value{}, inCell(c, f.Name, err)
@@ -230,12 +229,12 @@ func (r *reader) text(f *abi.Field, c ingest.Cell) (value, error) {
 	return textIf(hasValue(c) && !isMissingCategory(c.Text), c.Text), nil
 }
 
-func (r *reader) choice(f *abi.Field, c ingest.Cell) (value, error) {
+func (r *reader) choice(f *feed, c ingest.Cell) (value, error) {
 	if !hasValue(c) {
 		return value{}, nil
 	}
 
-	v, ok, err := r.value(*f, c)
+	v, ok, err := r.value(f.words, c)
 	switch {
 	case err != nil:
 		return value{}, inCell(c, f.Name, err)
@@ -361,12 +360,26 @@ func (r *reader) decimalOf(c ingest.Cell) ingest.Decimal {
 }
 
 // value returns the value of an enum that a cell means.
-func (r *reader) value(f abi.Field, c ingest.Cell) (string, bool, error) {
-	value, ok, err := r.category(c, f.Values, r.namesOfValues(f))
+func (r *reader) value(words *vocabulary, c ingest.Cell) (string, bool, error) {
+	value, ok, err := r.category(c, words)
 	if !ok && err == nil {
-		value, ok = yesOrNo(c.Text, f.Values)
+		value, ok = yesOrNo(c.Text, words.known)
 	}
 	return value, ok, err
+}
+
+// vocabularyOf returns the words that a field takes, or nil if it takes numbers.
+func (r *reader) vocabularyOf(f abi.Field) *vocabulary {
+	switch f.Type {
+	case abi.FieldText:
+		return newVocabulary(r.texts.Categories(f.Name), nil)
+	case abi.FieldEnum:
+		return newVocabulary(f.Values, r.namesOfValues(f))
+	case abi.FieldBoolean:
+		return newVocabulary([]string{"false", "true"}, r.namesOfValues(f))
+	case abi.FieldNumber, abi.FieldNumbers, abi.FieldArray:
+	}
+	return nil
 }
 
 // namesOfValues returns a function that lists the display names of a field's value.

@@ -271,9 +271,10 @@ func (r *reader) open() []string {
 // uses reports whether a row has that value in an enum's column; without the column each may.
 func (r *reader) uses(field, value string) bool {
 	f, _ := r.manifest.Field(field)
+	words := newVocabulary(f.Values, r.namesOfValues(f))
 	i, ok := r.columnOf(place{field: field})
 	return !ok || slices.ContainsFunc(r.table.Rows, func(row []ingest.Cell) bool {
-		v, _, _ := r.value(f, row[i])
+		v, _, _ := r.value(words, row[i])
 		return v == value
 	})
 }

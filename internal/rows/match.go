@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"golang.org/x/text/width"
@@ -17,20 +18,64 @@ import (
 // differs only in case, spaces and Unicode form, then one with such a display name. A comparison
 // that matches several values is skipped. called returns a value's display names, and may be nil.
 func match(text string, known []string, called func(value string) []string) (string, bool) {
+	return newVocabulary(known, called).match(text)
+}
+
+// A vocabulary is [match] for the cells of a column. It folds the known values only once, because
+// reading is not padded: a node could otherwise time how many cells are missing or unknown.
+type vocabulary struct {
+	known []string
+	// byValue and byName return the known values for each folded value, and each folded name.
+	byValue, byName func() map[string][]string
+}
+
+func newVocabulary(known []string, called func(value string) []string) *vocabulary {
+	itself := func(value string) []string { return []string{value} }
+	return &vocabulary{
+		known:   known,
+		byValue: sync.OnceValue(func() map[string][]string { return foldedIndex(known, itself) }),
+		byName:  sync.OnceValue(func() map[string][]string { return foldedIndex(known, called) }),
+	}
+}
+
+// foldedIndex lists the values under each of their folded names. called may be nil.
+func foldedIndex(values []string, called func(value string) []string) map[string][]string {
+	if called == nil {
+		return nil
+	}
+
+	index := make(map[string][]string, len(values))
+	for _, value := range values {
+		var names []string
+		for _, name := range called(value) {
+			if name = foldValue(name); !slices.Contains(names, name) {
+				names = append(names, name)
+				index[name] = append(index[name], value)
+			}
+		}
+	}
+	return index
+}
+
+func foldValue(s string) string {
+	return strings.Join(strings.Fields(strings.ToLower(width.Fold.String(ingest.Normal(s)))), "")
+}
+
+func (v *vocabulary) match(text string) (string, bool) {
 	for _, exact := range []string{text, strings.TrimSpace(text)} {
-		if slices.Contains(known, exact) {
+		if slices.Contains(v.known, exact) {
 			return exact, true
 		}
 	}
-	fold := func(s string) string {
-		return strings.Join(strings.Fields(strings.ToLower(width.Fold.String(ingest.Normal(s)))), "")
+
+	folded := foldValue(text)
+	if values := v.byValue()[folded]; len(values) == 1 {
+		return values[0], true
 	}
-	folded := fold(text)
-	same := func(s string) bool { return fold(s) == folded }
-	if value, ok := only(known, same); ok || called == nil {
-		return value, ok
+	if values := v.byName()[folded]; len(values) == 1 {
+		return values[0], true
 	}
-	return only(known, func(value string) bool { return slices.ContainsFunc(called(value), same) })
+	return "", false
 }
 
 // isMissingCategory reports whether a text that is no known category is a program's mark for a
@@ -53,22 +98,20 @@ func only(list []string, f func(string) bool) (string, bool) {
 
 // category returns the known value that a cell names or, failing that, equals as a number. It
 // returns an error if the choice depends on the decimal separator, and the table does not show it.
-func (r *reader) category(
-	c ingest.Cell, known []string, called func(value string) []string,
-) (value string, ok bool, err error) {
-	if value, ok = match(c.Text, known, called); ok {
-		return value, true, nil
+func (r *reader) category(c ingest.Cell, words *vocabulary) (value string, ok bool, err error) {
+	if value, ok = words.match(c.Text); ok || ingest.Missing(c.Text) {
+		return value, ok, nil
 	}
 	decimal := r.decimalOf(c)
 	if c.Exact {
 		decimal = '.'
 	}
-	value, ok, err = matchNumber(c, decimal, known)
+	value, ok, err = matchNumber(c, decimal, words.known)
 	if e, is := errors.AsType[*ingest.InputError](err); !is || e.Code != ingest.CodeDecimal {
 		return value, ok, nil
 	}
 	for _, guess := range []ingest.Decimal{'.', ','} {
-		if _, fits, _ := matchNumber(c, guess, known); fits {
+		if _, fits, _ := matchNumber(c, guess, words.known); fits {
 			return "", false, err
 		}
 	}

@@ -29,6 +29,8 @@ type feed struct {
 	*abi.Field
 	// slot is 0 for the whole request, and for an element of an array.
 	slot int
+	// words is nil if the field takes numbers.
+	words *vocabulary
 }
 
 // A member is a field of the document, or a key of such a field.
@@ -51,7 +53,7 @@ type member struct {
 // feedOf returns the feed for a place, without a slot.
 func (r *reader) feedOf(to place) *feed {
 	f, _ := r.manifest.Field(to.field)
-	return &feed{place: to, Field: &f}
+	return &feed{place: to, Field: &f, words: r.vocabularyOf(f)}
 }
 
 // newForm returns the form for the reader's places.

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -139,5 +140,50 @@ func TestMissingCellsAllocateNoMore(t *testing.T) {
 	}
 	if slices.Min(counts) != slices.Max(counts) {
 		t.Errorf("rows with %q allocate %v times", cells, counts)
+	}
+}
+
+// TestUnlistedCellsCostTheSameForAnyList is the same guard for a column of categories, where
+// comparing a cell with each of them would take longer than all other work for the row.
+func TestUnlistedCellsCostTheSameForAnyList(t *testing.T) {
+	m := manifestOf(t, `{"name":"towns","request":[{"name":"n","type":"number"},
+		{"name":"town","type":"text","max_bytes":12,"optional":true}]}`)
+	allocations := func(towns int, cell, want string) float64 {
+		list := `"n/a"`
+		for i := range towns {
+			list += fmt.Sprintf(`,"Town %d"`, i)
+		}
+		text := `{"about":1,"languages":{"en":{"inputs":{"town":{"categories":[` + list + `]}}}}}`
+		texts, err := about.ParseSource([]byte(text), m)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		table := "n,town\n" + strings.Repeat("1,"+cell+"\n", 200)
+		s, err := rows.OpenStream(t.Context(), source(table), m, texts, rows.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		return testing.AllocsPerRun(3, func() {
+			for row := range s.All(0) {
+				if string(row.Request) != want {
+					t.Fatalf("%q gives %s and %v, want %s", cell, row.Request, row.Err, want)
+				}
+			}
+		}) / 200
+	}
+
+	for cell, want := range map[string]string{
+		"":          `{"n":1}`,
+		"NA":        `{"n":1}`,
+		"N/A":       `{"n":1,"town":"n/a"}`,
+		"TOWN1":     `{"n":1,"town":"Town 1"}`,
+		"Elsewhere": `{"n":1,"town":"Elsewhere"}`,
+	} {
+		// The race detector makes pools drop some items, so the counts can differ a little.
+		if few, many := allocations(2, cell, want), allocations(50, cell, want); many > few+10 {
+			t.Errorf("%q allocates %v times among 2 towns, and %v among 50", cell, few, many)
+		}
 	}
 }
