@@ -154,7 +154,7 @@ func (d *findings) addNumber(in *noticedInput, v float64, given bool) {
 	case !given || in.meansMissing(v):
 		d.missing = append(d.missing, in.name)
 	case len(in.Categories) > 0 && in.unseen(number(v)): // Formatting is slow.
-		d.notices = append(d.notices, unseenNotice(in.name, number(v)))
+		d.notices = append(d.notices, unseenNotice(in.name, string(appendShort(nil, v))))
 	case !in.Contains(v):
 		d.notices = append(d.notices, in.outsideNotice(in.name, v))
 	}
@@ -174,8 +174,16 @@ func (in *noticedInput) outsideNotice(name string, v float64) string {
 	}
 
 	var digits [32]byte
-	value := strconv.AppendFloat(digits[:0], v, 'f', -1, 64)
-	return wording.ValueNotice(name, string(value), in.outside)
+	return wording.ValueNotice(name, string(appendShort(digits[:0], v)), in.outside)
+}
+
+// appendShort appends a number as [number] writes it, but an extreme one with an exponent. Hundreds
+// of digits would take longer than the padded time of a row allows, which a node can see.
+func appendShort(b []byte, v float64) []byte {
+	if size := math.Abs(v); size >= 1e21 || size > 0 && size < 1e-9 {
+		return strconv.AppendFloat(b, v, 'e', -1, 64)
+	}
+	return strconv.AppendFloat(b, v, 'f', -1, 64)
 }
 
 // Categories returns the values that the model behind an input was trained on, or nil if the

@@ -43,6 +43,14 @@ func TestNotices(t *testing.T) {
 			"age is 900, outside its usual range of 18 to 90 years: check the value and its unit",
 			"sex is 2, a category that the model was not trained on",
 		}},
+		// Hundreds of digits would overrun the padded time of a row.
+		{request{"note": "web", "age": -1e300, "sex": 1.0}, []string{
+			"age is -1e+300, outside its usual range of 18 to 90 years: check the value and its unit",
+		}},
+		{request{"note": "web", "age": 5e-324, "sex": 1e300}, []string{
+			"age is 5e-324, outside its usual range of 18 to 90 years: check the value and its unit",
+			"sex is 1e+300, a category that the model was not trained on",
+		}},
 		{request{"age": float64(float32(-99.9)), "sex": 0.0}, []string{
 			"note, age are missing, so the model answered without them",
 		}},
