@@ -26,9 +26,9 @@
 // up to foldUnits is paid with the if, whether or not it is taken. A call pays for the first
 // entryUnits of the callee.
 //
-// The counter is checked where a function starts, at a loop header or in the only stretch that
-// leads back to it, and where the length of a bulk operator is charged. At most one function body's
-// worth of operators and calls to small leaf functions runs between two checks.
+// The counter is checked where a stretch starts a function or leads back to a loop header, and
+// where the length of a bulk operator is charged. At most one function body's worth of operators
+// and calls to small leaf functions runs between two checks.
 //
 // All charges depend only on the module's bytes, so two engines or two machines charge the same. A
 // trap refunds nothing.

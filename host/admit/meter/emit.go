@@ -68,7 +68,8 @@ func (e *emitter) drop() {
 		if x.kind != editCharge {
 			continue
 		}
-		if e.price(x.arg) == 0 && !e.stretches[x.arg].looks {
+		s := &e.stretches[x.arg]
+		if e.price(x.arg) == 0 && (!s.looks || s.prepaid) {
 			x.kind = editNone
 		}
 	}

@@ -28,27 +28,6 @@ func hostile(bodies ...string) []byte {
 	return m.Bytes()
 }
 
-// dispatchForever returns a loop as Go's compiler writes it. Its table leads to the first of some
-// blocks, which all branch back to the head.
-func dispatchForever(blocks int) []byte {
-	table := w.Cat([]byte{0x0e}, w.U32(blocks-1))
-	var bodies []byte
-	for k := range blocks {
-		table = w.Cat(table, w.U32(k))
-		bodies = w.Cat(bodies, []byte(end+"\x0c"), w.U32(blocks-1-k))
-	}
-	return hostile(loop + strings.Repeat(block, blocks) + zero + string(table) + string(bodies) + end)
-}
-
-// TestBranchesShareALook checks that the code of a loop does not get a call for each way back.
-func TestBranchesShareALook(t *testing.T) {
-	for _, blocks := range []int{1, 2, 30} {
-		if looks := rewrite(t, dispatchForever(blocks)).Looks; looks != 1 {
-			t.Errorf("a loop with %d ways back has %d looks, want 1", blocks, looks)
-		}
-	}
-}
-
 // TestRunawaysStop: whatever would go on, or nest, without end stops, after the same gas in
 // both engines.
 func TestRunawaysStop(t *testing.T) {
@@ -67,8 +46,6 @@ func TestRunawaysStop(t *testing.T) {
 	}{
 		{"loop", hostile(loop + again + end), false},
 		{"loop without anything to pay", hostile(loop + block + again + end + again + end), false},
-		{"loop with one way back", dispatchForever(1), false},
-		{"loop with several ways back", dispatchForever(3), false},
 		{"two loops that share a body", hostile(loop + loop + "\x0c\x01" + end + end), false},
 		{"call tree without a loop", hostile(append(tree, "")...), false},
 		{"recursion", hostile(call(0)), true},

@@ -211,13 +211,10 @@ func (f *flow) closeLoop(top *frame, leaves bool, at int) {
 		return
 	}
 	f.stretches[top.entry].units += head.units
-	// A look contains a call, which is slow to compile, and Go makes every jump a branch to one head.
-	// Several branches therefore share a look there.
-	head.looks = top.back >= 0 && f.links[top.back].next >= 0
 	for k := top.back; k >= 0; k = f.links[k].next {
 		from := &f.stretches[f.links[k].stretch]
 		from.units += head.units
-		from.looks = from.looks || !head.looks
+		from.looks = true
 	}
 	// The head's units have been passed on and must not grow any more.
 	f.resume(top.entry, leaves, f.now == top.first, at)
