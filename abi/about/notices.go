@@ -85,7 +85,10 @@ func (n *Noticer) Notices(r Request) []string {
 	var found findings
 	for i := range n.manifest.Request {
 		f := &n.manifest.Request[i]
-		selected, _ := r.Text(f.KeysBy)
+		selected := ""
+		if f.Type == abi.FieldNumbers {
+			selected, _ = r.Text(f.KeysBy)
+		}
 		inputs := n.inputs[i][selected]
 
 		switch f.Type {
