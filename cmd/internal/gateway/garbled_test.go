@@ -1,7 +1,10 @@
 package gateway_test
 
 import (
+	"bytes"
+	"context"
 	"errors"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -69,12 +72,24 @@ func TestGarbledCallReturnsBeforeItsBatch(t *testing.T) {
 	r.check(err)
 	size := garble.PartBytes / b.GarbledBytes()
 
+	// Requests can overtake each other, so the answer to a single row is told by its length.
 	arrived := make(chan bool, 99)
-	proceed := make(chan bool, 99)
-	defer close(proceed)
-	r.alterRun = func(*http.Response) {
+	single := make(chan bool, 1)
+	full, proceed := context.WithCancel(t.Context())
+	last, finish := context.WithCancel(t.Context())
+	defer proceed()
+	defer finish()
+
+	r.alterRun = func(resp *http.Response) {
+		body, _ := io.ReadAll(resp.Body) // A short body fails the call.
+		resp.Body = io.NopCloser(bytes.NewReader(body))
 		arrived <- true
-		<-proceed
+
+		if len(body) < 2*b.GarbledBytes() {
+			single <- true
+			<-last.Done()
+		}
+		<-full.Done()
 	}
 
 	ask := func(count int) <-chan error {
@@ -89,10 +104,7 @@ func TestGarbledCallReturnsBeforeItsBatch(t *testing.T) {
 		}()
 		return done
 	}
-	answer := func(requests int, call <-chan error) {
-		for range requests {
-			proceed <- true
-		}
+	await := func(call <-chan error) {
 		select {
 		case err := <-call:
 			r.check(err)
@@ -102,8 +114,7 @@ func TestGarbledCallReturnsBeforeItsBatch(t *testing.T) {
 	}
 
 	// Two calls wait behind more than eight rows, and then form one batch of two requests.
-	requests := 8/size + 2
-	busy := ask(requests * size)
+	busy := ask((8/size + 2) * size)
 	select {
 	case <-arrived:
 	case err := <-busy:
@@ -111,14 +122,20 @@ func TestGarbledCallReturnsBeforeItsBatch(t *testing.T) {
 	}
 
 	var calls []<-chan error
-	for i := range 2 {
-		calls = append(calls, ask(size))
+	for i, rows := range []int{size, 1} {
+		calls = append(calls, ask(rows))
 		for g.Waiting() <= i {
 			<-time.After(time.Millisecond)
 		}
 	}
 
-	answer(requests, busy)
-	answer(1, calls[0])
-	answer(1, calls[1])
+	proceed()
+	await(busy)
+	await(calls[0])
+
+	finish()
+	await(calls[1])
+	if len(single) != 1 {
+		t.Error("no answer was held back")
+	}
 }
