@@ -13,15 +13,19 @@ func (c *checkpoint) storedSafeguards(required safeguard.Set) safeguard.Set {
 	return stored
 }
 
-// checkSafeguards refuses to continue an output that lacks a protection of this run. A weaker check
-// causes only a warning, because each row states its own.
+// checkSafeguards refuses to continue an output that lacks a required signer. Any other weakness
+// causes only a warning, because scripts may rely on continuing an output with stricter flags.
 func (f *File) checkSafeguards(required safeguard.Set) error {
 	stored := f.state.storedSafeguards(required)
-	if lack := stored.LacksProtection(required); lack != "" {
+	if lack := stored.LacksProtection(safeguard.Set{Signers: required.Signers}); lack != "" {
 		return usagef("%s has answers that were accepted %s; use the same flags, or %s", f.path, lack,
 			f.restart())
 	}
 
+	if lack := stored.LacksProtection(required); lack != "" {
+		f.warnings = append(f.warnings, f.path+" has answers that were accepted "+lack+
+			"; before you show them, "+f.restart())
+	}
 	if doubt := stored.Doubt(required); doubt != "" {
 		f.warnings = append(f.warnings, doubt+"; if in doubt, "+f.restart())
 	}

@@ -48,7 +48,7 @@ func TestOutputKeepsItsSafeguards(t *testing.T) {
 		{safeguard.Set{LimitKeyUse: true, OneNode: true}, 1, ""},
 		{strict, 0, "accepted without --signer; use the same flags"},
 		{safeguard.Set{}, 1, "accepted with --one-node; see their column"},
-		{safeguard.Set{LimitKeyUse: true}, 0, "accepted without --limit-key-use; use the same flags"},
+		{safeguard.Set{LimitKeyUse: true}, 0, "accepted without --limit-key-use; before you"},
 	} {
 		got := continueWith(t, path, step.required, step.rows)
 		if !strings.Contains(got, step.want) || step.want == "" && got != "" {
