@@ -42,6 +42,8 @@ HEADERS = {
 # `ask --out` does not write the stated errors. Those of these models are below this one.
 ERROR_MAX = 0.003
 
+# The table that precedes a measured one. The first also compiles the guest and the Plan.
+CALIBRATION_ROWS = 2048
 # The processes that are timed for each program and kind of home.
 STARTS = 15
 # The calls of one turn with garbled rows.
@@ -113,6 +115,20 @@ class Side:
         self.vendor = Vendor(stack, program, model.module)
         self.home = self.vendor.sell()
 
+    def ask_recalibrated(self, rows: int, calibration_rows: int) -> Costs:
+        """Score a table after the client has calibrated its padding on another one.
+
+        A home keeps its budgets for a day, and doubles one that was overrun. Repeated runs in the
+        same home would therefore all share the luck of a single calibration.
+        """
+        cache = Path(self.home, "cache")
+        for pattern in ("plans/*.pace", "plans/*.table", "padding/*"):
+            for file in cache.glob(pattern):
+                file.unlink()
+
+        self.ask(calibration_rows)
+        return self.ask(rows)
+
     def ask(self, rows: int, home: str = "") -> Costs:
         """Score a table with `ask --out`, from the buyer's home or from another one."""
         vendor = self.vendor
@@ -169,15 +185,15 @@ def ratio_line(title: str, new: Costs, old: Costs, factor: int = 1) -> list[str]
 def measure_tables(sides: Sequence[Side], options: argparse.Namespace) -> Lines:
     """Measure the reference, the current program, and any module that the latter has imported."""
     rows, title = options.rows, MODELS[sides[0].model.name]
-    for side in sides:
-        side.ask(min(rows, 2048))  # This compiles the guest and the Plan.
-
-    old, new, *imported = in_turns(sides, options.turns, lambda side: side.ask(rows))
+    short = min(rows, CALIBRATION_ROWS)
+    old, new, *imported = in_turns(
+        sides, options.turns, lambda side: side.ask_recalibrated(rows, short)
+    )
     lines = [table_line(f"{title}, reference", rows, old), table_line("current", rows, new)]
     lines.append(ratio_line("÷ reference", new, old))
 
     if "tenfold" in options.cases:
-        longer = sides[1].ask(10 * rows)
+        longer = sides[1].ask_recalibrated(10 * rows, short)
         lines.append(table_line("current, ten times the rows", 10 * rows, longer))
         lines.append(ratio_line("÷ current", longer, new, 10))
 
@@ -209,11 +225,8 @@ def measure_tenseal(model: Sample, options: argparse.Namespace) -> list[str]:
 
 def measure_first(sides: Sequence[Side]) -> Lines:
     """Measure a process that asks one row of a node that has answered before."""
-    for side in sides:
-        side.ask(1)
-
     homes = {
-        "warm": in_turns(sides, STARTS, lambda side: side.ask(1)),
+        "warm": in_turns(sides, STARTS, lambda side: side.ask_recalibrated(1, 1)),
         "empty": in_turns(sides, STARTS, lambda side: side.ask(1, side.vendor.sell())),
     }
 
@@ -289,7 +302,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--tenseal", metavar="PYTHON", help="an interpreter with TenSEAL")
     parser.add_argument("--cases", nargs="+", choices=CASES, default=CASES, help="default: all")
     parser.add_argument("--rows", type=int, default=measure.LONG_ROWS, help="default: %(default)s")
-    parser.add_argument("--turns", type=int, default=2, help="default: %(default)s")
+    parser.add_argument("--turns", type=int, default=3, help="default: %(default)s")
     parser.add_argument("--models", type=Path, help="a directory that keeps the exported models")
     parser.add_argument("--page", type=Path, help="a page whose tables are to be replaced")
 
