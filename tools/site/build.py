@@ -27,7 +27,7 @@ CONFIG = Path(__file__).with_name("zensical.toml")
 SOURCE_URL = "https://github.com/cerberus-host/cerberus/blob/main/"
 COPIED = {".md", ".png", ".svg"}
 
-# POINTER begins a page that only names the new place of a guide.
+# POINTER begins a page that stays only because a pinned source cites its path.
 POINTER = "# This page has moved"
 
 # LINK matches code, which stays unchanged, or the target of a link.
