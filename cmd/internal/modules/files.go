@@ -2,6 +2,7 @@ package modules
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -44,22 +45,46 @@ func Open(file, modelFile string) (module []byte, model io.ReadCloser, err error
 
 // OpenOrShipped opens a module file or, if there is none, the shipped Brain of that name.
 func OpenOrShipped(name, modelFile string) ([]byte, io.ReadCloser, error) {
-	if info, err := os.Stat(name); (err == nil && !info.IsDir()) || modelFile != "" {
+	b, isShipped, err := FindShipped(name, modelFile)
+	if err != nil {
+		return nil, nil, usage.Wrap(err)
+	}
+	if !isShipped {
 		return Open(name, modelFile)
+	}
+	return b.Module, io.NopCloser(bytes.NewReader(b.Model)), nil
+}
+
+// FindShipped returns the shipped Brain that an argument names, unless a file has that name. If
+// the argument names nothing, the error lists the shipped Brains. modelFile is the user's choice of
+// a model, which a shipped Brain does not allow.
+func FindShipped(name, modelFile string) (b plugins.Brain, ok bool, err error) {
+	info, statErr := os.Stat(name)
+	if statErr == nil && !info.IsDir() {
+		return b, false, nil
 	}
 
 	shipped, err := plugins.Shipped()
 	if err != nil {
-		return nil, nil, err
+		return b, false, err
 	}
 
-	for _, b := range shipped {
-		if b.Name == name {
-			return b.Module, io.NopCloser(bytes.NewReader(b.Model)), nil
-		}
+	var names []string
+	for _, candidate := range shipped {
+		names = append(names, candidate.Name)
 	}
 
-	return Open(name, modelFile)
+	i := slices.Index(names, name)
+	switch {
+	case i >= 0 && modelFile != "":
+		return b, false, fmt.Errorf("the shipped Brain %s has its own model: leave out --model", name)
+	case i >= 0:
+		return shipped[i], true, nil
+	case errors.Is(statErr, fs.ErrNotExist):
+		return b, false, fmt.Errorf("%w; name a module file, or a shipped Brain: %s",
+			statErr, strings.Join(names, ", "))
+	}
+	return b, false, nil
 }
 
 // Ships reports whether a Brain of this name ships with the program.

@@ -18,7 +18,9 @@ can find, with the limit, the actual value, the byte offset and the fix.
 Otherwise it reports what the module's Plans need: keys, client and node memory,
 cost, precision, and whether verifying a proof is cheaper than recomputing.
 For a language Brain it reports its graph, memory, and traffic per token.
-A Brain's directory is built first.
+
+Instead of a file, you can give a Brain's directory, which is built first, or
+name a Brain that ships with cerberus, such as medical.
 
 Check also runs the entry points on a sample request. With --request it shows
 the log and the vectors; otherwise it generates a request from the manifest.
@@ -36,7 +38,7 @@ func newCheck(env *cli.Env) *cobra.Command {
 	var tolerance float64
 	o := toolchain.CheckOptions{Advise: forecast.Attestation}
 	c := &cobra.Command{
-		Use:     "check (FILE.wasm | DIR)",
+		Use:     "check (FILE.wasm | DIR | NAME)",
 		Short:   "Validate a module and show the resources it needs",
 		Example: "  cerberus brain check greeting.wasm --request '{\"features\": {\"age\": 60}}'",
 		Long:    checkLong,

@@ -35,7 +35,7 @@ func newRegister(env *cli.Env) *cobra.Command {
 	)
 
 	c := &cobra.Command{
-		Use:     "register (MODULE.wasm | DIR)",
+		Use:     "register (MODULE.wasm | DIR | NAME)",
 		Short:   "Register a module version under a Brain number",
 		Long:    registerLong,
 		Example: "  cerberus brain register greeting.wasm --activate --keep-previous",
@@ -79,12 +79,16 @@ func newRegister(env *cli.Env) *cobra.Command {
 	return c
 }
 
-// moduleToRegister is like [moduleOf], but does not build a directory that is named like a shipped
-// Brain. Scripts rely on such a name with a number to mean the shipped one.
+// moduleToRegister returns the argument for [modules.OpenOrShipped]. It builds a directory as
+// [moduleOf] does, but not one that is named like a shipped Brain. Scripts rely on such a name with
+// a number to mean the shipped one.
 func moduleToRegister(
 	ctx context.Context, env *cli.Env, arg, modelFlag string, id abi.BrainID,
 ) (file string, remove func(), err error) {
-	if !isDirectory(arg) || !modules.Ships(arg) {
+	if !isDirectory(arg) {
+		return arg, func() {}, nil
+	}
+	if !modules.Ships(arg) {
 		return moduleOf(ctx, env, arg, modelFlag)
 	}
 

@@ -20,6 +20,9 @@ const squeezeLong = `Squeeze compiles a module's Programs as registration does, 
 each compiler pass disabled in turn. It prints the cost of every Plan in FHE
 steps (transforms of one limb of degree 2^14), broken down by operation.
 
+Instead of a file, you can give a Brain's directory, which is built first, or
+name a Brain that ships with cerberus, such as medical.
+
 The counts come from the Plans alone, so they need no node and are the same on
 every machine. Run times are specific to this machine. They are predicted for
 one core from the counts and a short calibration; --measure also times real runs
@@ -38,9 +41,9 @@ func newSqueeze(env *cli.Env) *cobra.Command {
 	)
 
 	c := &cobra.Command{
-		Use:   "squeeze FILE.wasm",
+		Use:   "squeeze (FILE.wasm | DIR | NAME)",
 		Short: "Show the cost of a Brain's Plans and each compiler pass's savings",
-		Example: "  cerberus brain squeeze greeting.wasm\n" +
+		Example: "  cerberus brain squeeze medical\n" +
 			"  cerberus brain squeeze greeting.wasm --report --svg plan.svg",
 		Long: squeezeLong,
 		Args: cobra.ExactArgs(1),
@@ -53,13 +56,19 @@ func newSqueeze(env *cli.Env) *cobra.Command {
 				return usage.Errorf("--keys-max is %d; it must not be negative", keysMax)
 			}
 
+			module, remove, err := moduleOf(c.Context(), env, args[0], model)
+			if err != nil {
+				return err
+			}
+			defer remove()
+
 			runs, err := estimate.NewRuns()
 			if err != nil {
 				return err
 			}
 
 			report, err := toolchain.Squeeze(c.Context(), toolchain.SqueezeOptions{
-				Module: args[0], Model: model, Without: passes, RotationKeysMax: keysMax,
+				Module: module, Model: model, Without: passes, RotationKeysMax: keysMax,
 				Compiler: cli.CompilerCommand(),
 				Time: func(p *fhe.Compiled) (toolchain.RunTime, error) {
 					return forecast.RunTime(c.Context(), runs, p, measure)
@@ -72,6 +81,7 @@ func newSqueeze(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("squeeze Brain: %w", err)
 			}
+			report.File = args[0]
 
 			if c.Flags().Changed("args") {
 				if err := report.Select(arguments); err != nil {
