@@ -7,9 +7,7 @@ import (
 )
 
 const (
-	// PublicKeyBytes is the length of a public key for ML-KEM-768 with X25519.
-	PublicKeyBytes = 1216
-	// envelopeBytes is the length of an encapsulation to such a key.
+	// envelopeBytes is the length of an encapsulation to a public key for ML-KEM-768 with X25519.
 	envelopeBytes = 1120
 	secretBytes   = 32
 )

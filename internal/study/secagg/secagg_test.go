@@ -195,12 +195,14 @@ func TestMalformedContribution(t *testing.T) {
 }
 
 func TestInvalidPublicKey(t *testing.T) {
+	const publicKeyBytes = 1216 // ML-KEM-768 with X25519
+
 	lowOrder := Key{}.Public()
-	if len(lowOrder) != PublicKeyBytes {
+	if len(lowOrder) != publicKeyBytes {
 		t.Fatalf("a public key has %d bytes", len(lowOrder))
 	}
-	clear(lowOrder[PublicKeyBytes-32:])
-	for _, b := range [][]byte{nil, lowOrder, bytes.Repeat([]byte{0xff}, PublicKeyBytes)} {
+	clear(lowOrder[publicKeyBytes-32:])
+	for _, b := range [][]byte{nil, lowOrder, bytes.Repeat([]byte{0xff}, publicKeyBytes)} {
 		if _, err := ParsePublicKey(b); !errors.Is(err, ErrKey) {
 			t.Errorf("%.8x: %v", b, err)
 		}
