@@ -168,7 +168,10 @@ class ListsTest(Case):
         options = {"out": self.directory, "sealed": True, "round_cuts": 256}
         with redirect_stdout(io.StringIO()) as report:
             cerberus.export(model, X[600:], None, "model", **options)
-        self.assertRegex(report.getvalue(), r"(?s)answers +approximate.*error +of ")
+        self.assertRegex(report.getvalue(), r"answers +approximate; largest error of ")
+        self.assertRegex(report.getvalue(), r"warning +approximate: round_cuts has moved")
+        self.assertIn('details     pass options=["--verbose"]\n', report.getvalue())
+        self.assertNotRegex(report.getvalue().partition("next:")[0], r".{101}")
         with self.assertRaisesRegex(cerberus.ExportError, "public_cuts=True .* round_cuts"):
             cerberus.export(model, X[600:], None, "model", public_cuts=True, **options)
         for name, value in {"public_cuts": "false", "round_cuts": True}.items():

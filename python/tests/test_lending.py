@@ -97,7 +97,8 @@ class LendingTest(unittest.TestCase):
         self.out = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def export(self, model, X, **options):
-        """Seal a model, and keep its printed report."""
+        """Seal a model, and keep its whole report."""
+        options["options"] = [*options.get("options", ()), "--verbose"]
         with redirect_stdout(io.StringIO()) as printed:
             module = cerberus.export(
                 model, X[HELD_OUT], None, "m", out=self.out, sealed=True, **options

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -50,6 +51,7 @@ func Day(t time.Time) string { return t.UTC().Format("2 January 2006") }
 
 // PublishCommand returns the command that puts an imported module on a cluster.
 func PublishCommand(modulePath string, sealed bool) string {
+	modulePath = ShellQuote(filepath.ToSlash(modulePath))
 	if sealed {
 		return "cerberus seal publish " + modulePath
 	}

@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -21,6 +22,7 @@ from cerberus_host._tables import is_missing
 
 ARGUMENTS = {
     "add --sealed": "pass sealed=True",
+    "add --verbose": 'pass options=["--verbose"]',
     "omit --sealed": "omit sealed=True",
     "pass --bootstrap": "pass bootstrap=True",
     "--garbled": "garbled=True",
@@ -41,6 +43,7 @@ ARGUMENTS = {
     "--scores-of": "scores={NAME: numbers}",
 }
 
+REPORT_COLUMNS = 100
 
 # The flags of the import that apply only to an ONNX file.
 ONNX_FLAGS = ("--columns", "--degree", "--edges", "--explain", "--grid", "--outside", "--params")
@@ -96,7 +99,7 @@ def export(
     labels are the class names in the model's output order, for models that do not record them.
     summary states the Brain's purpose in listings and searches. version, such as "2027-01", names
     this model in every answer. options are additional flags for `cerberus brain import`, such as
-    "--agree=0.95".
+    "--agree=0.95", or "--verbose" to print the whole report instead of the short one.
 
     A sealed Brain (experimental) is published with `Client.publish_seal`, and its weights stay with
     the nodes that you choose. Sealed trees are fastest if their columns were binned in round steps.
@@ -472,16 +475,27 @@ def run(command: list[str]) -> None:
         if " --" in message:
             message += '\nPass flags to export as options=["--flag=value"].'
         raise ExportError(message)
-    report = done.stdout if verbatim else formatted(json.loads(done.stdout))
+    verbose = bool({"--verbose", "--verbose=true", "-v"} & set(command))
+    report = done.stdout if verbatim else formatted(json.loads(done.stdout), verbose)
     # A console's encoding may lack the script of a column name.
     encoding = getattr(sys.stdout, "encoding", None) or "utf-8"
     print(report.encode(encoding, "replace").decode(encoding), end="")
 
 
-def formatted(report: Mapping[str, Any]) -> str:
+def formatted(report: Mapping[str, Any], verbose: bool = False) -> str:
     """Return an import's report for people, with the next step in Python."""
-    title, *lines = report.get("lines") or [{"text": report["name"]}]
-    text = "".join(f"  {line['label']:11} {as_arguments(line['text'])}\n" for line in lines)
+    brief = None if verbose else report.get("brief_lines")  # An older program has none.
+    title, *lines = brief or report.get("lines") or [{"text": report["name"]}]
+
+    rows = [title["text"]]
+    for line in lines:
+        label, text = f"  {line['label']:11} ", as_arguments(line["text"])
+        if not brief:
+            rows.append(label + text)
+            continue
+        indents: dict[str, Any] = {"initial_indent": label, "subsequent_indent": " " * len(label)}
+        rows += textwrap.wrap(text, REPORT_COLUMNS, break_on_hyphens=False, **indents)
+
     path = report.get("module_path", f"{report['name']}.wasm")
     method = "publish_seal" if "sealed" in report else "register"
-    return f"{title['text']}\n{text}next:  client.{method}({path!r})\n"
+    return "\n".join([*rows, f"next:  client.{method}({path!r})\n"])

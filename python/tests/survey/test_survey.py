@@ -17,11 +17,11 @@ TOO_LARGE = ["ames-forest", "floats30-forest"]
 
 
 def export(name, settings, **options):
-    """Train and import a model of the survey, and return the report and its text."""
+    """Train and import a model of the survey, and return the report and its unwrapped text."""
     trained = survey.train(DATA, name, **settings)
     with tempfile.TemporaryDirectory() as out, redirect_stdout(io.StringIO()) as text:
         cerberus.export(*trained[:3], "m", sealed=True, out=out, **options)
-        return json.loads(Path(out, "m", "report.json").read_text()), text.getvalue()
+        return json.loads(Path(out, "m", "report.json").read_text()), " ".join(text.getvalue().split())
 
 
 class SurveyTest(unittest.TestCase):

@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -135,7 +136,7 @@ func (r recording) completed(t *testing.T) spec.Options {
 	return o
 }
 
-// recordImport returns the report of an import and a digest of each file, or the refusal.
+// recordImport returns both reports of an import and a digest of each file, or the refusal.
 func recordImport(t *testing.T, o spec.Options) string {
 	t.Helper()
 	report, err := importer.Import(t.Context(), o)
@@ -143,8 +144,10 @@ func recordImport(t *testing.T, o spec.Options) string {
 		return fmt.Sprintf("refused: %v\n", err)
 	}
 
+	checkBrief(t, report)
+
 	var record strings.Builder
-	record.WriteString(report.Text() + "\n")
+	record.WriteString(display.Report(report.Brief()) + "\n" + report.Text() + "\n")
 
 	files := writtenFiles(t, o.Out)
 	if o.Sealed {

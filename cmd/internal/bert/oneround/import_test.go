@@ -7,10 +7,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
@@ -73,6 +76,20 @@ func TestTwinEqualsModel(t *testing.T) {
 			r.Costs.Bootstraps > 3*c.shape.layers {
 			t.Errorf("%s:\n%s", name, r.Text())
 		}
+		checkBrief(t, *r)
+	}
+}
+
+// checkBrief checks the limits of a brief report with long names and large figures.
+func checkBrief(t *testing.T, r Report) {
+	t.Helper()
+	r.Name, r.Column = strings.Repeat("n", abi.NameBytesMax), strings.Repeat("c", 200)
+	r.Texts, r.TooLong, r.Warnings = 10_000_000, 100_000, nil
+	r.Costs.InputBytes, r.Costs.KeyBytes = 123e6, 12e9
+
+	text := display.Report(r.Brief()) + "next:  a command\n"
+	if strings.Count(text, "\n") > 12 || regexp.MustCompile(`.{101}`).MatchString(text) {
+		t.Errorf("the report is too long:\n%s", text)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
@@ -52,7 +53,46 @@ func newReport(d *draft, texts *data, a *approximation, plan *fhe.Plan) *Report 
 	return r
 }
 
-// Text returns the report for a terminal.
+// Brief returns the report that an import prints by default.
+func (r *Report) Brief() []display.Line {
+	h, c := r.HeldOut, r.Costs
+	readers, short := "Nodes and all who may ask can read the weights.", "Not sealed."
+	public, checker := "the whole model, with the ranges that your texts gave it", "a client"
+	setup := fmt.Sprintf("keys %.0f MB once", float64(c.KeyBytes)/1e6)
+	if s := r.Sealed; s != nil {
+		readers, short = "Only the seal's members can read the weights.", "Sealed."
+		public, checker = s.publicText(), "a second member"
+		setup += fmt.Sprintf("; a member needs --memory-bytes %dMB", s.MemberBytes/1e6)
+		c.OutputBytes = int64(s.AnswerBytes)
+	}
+
+	facts := fmt.Sprintf("BERT with %d labels, for texts of up to %d tokens", len(r.Labels), r.TokensMax)
+	lines := []display.Line{display.Title(r.Name, facts, readers, short)}
+	line := func(label, format string, args ...any) {
+		lines = append(lines, display.Line{Label: label, Text: fmt.Sprintf(format, args...)})
+	}
+
+	line("verdict", "%d of %d held-out texts keep their label, and %d are refused",
+		h.Texts-h.Refused-h.Changed, h.Texts, h.Refused)
+	line("answers", "approximate; largest error of a probability, without encryption: %.2g", h.ErrorMax)
+	line("texts", "%d in the column %q, %d too long", r.Texts, display.Shortened(r.Column, 30),
+		r.TooLong)
+	line("public", "%s", public)
+	if r.Sealed != nil {
+		line("imitation", "a copy of BERT-tiny had the same label for 89 %% of texts after 1,000 answers")
+	}
+	line("costs", "%.1f MB and %.2f million FHE steps for a question; %s repeats them",
+		float64(c.InputBytes+c.OutputBytes)/1e6, c.Steps()/1e6, checker)
+	line("setup", "%s", setup)
+
+	lines = append(lines, display.Details())
+	for _, w := range r.Warnings {
+		line("warning", "%s", w)
+	}
+	return lines
+}
+
+// Text returns the whole report, as --verbose prints it.
 func (r *Report) Text() string {
 	var s strings.Builder
 	line := func(title, format string, args ...any) {

@@ -89,13 +89,17 @@ func (r *rounding) apply(results map[string][]float64) (map[string][]float64, er
 	return results, nil
 }
 
-func (s *Sealed) text(line func(title, format string, args ...any)) {
+func (s *Sealed) publicText() string {
 	owner := "this model's"
 	if s.BaseEmbeddings {
 		owner = "the base model's"
 	}
-	line("public", "the tokeniser, %s embeddings, sizes, labels, cost, the inputs' levels, and the "+
-		"logits' bound as a power of two", owner)
+	return fmt.Sprintf("the tokeniser, %s embeddings, sizes, labels, cost, the inputs' levels, and "+
+		"the logits' bound as a power of two", owner)
+}
+
+func (s *Sealed) text(line func(title, format string, args ...any)) {
+	line("public", "%s", s.publicText())
 	line("an answer", "%d bits with its range flag; rounding changes a logit by at most %.2g", s.Bits,
 		s.Rounding)
 	line("a copy", "of BERT-tiny gave the same label for 75 %% of new texts after 250 answers, and "+

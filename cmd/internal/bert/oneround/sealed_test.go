@@ -19,6 +19,7 @@ func TestSealedShapes(t *testing.T) {
 			!strings.Contains(r.Text(), "own embeddings") {
 			t.Errorf("%v:\n%s", s, r.Text())
 		}
+		checkBrief(t, *r)
 		for _, series := range r.Series {
 			if strings.HasSuffix(series.Name, "LayerNorm") && series.Low <= 0 {
 				t.Errorf("%v: %s", s, series.describe())

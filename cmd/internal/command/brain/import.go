@@ -22,7 +22,8 @@ import (
 )
 
 const importLong = `Import creates a Brain from a trained model, and writes NAME.wasm and NAME.model.
-It needs no Go or Python.
+It needs no Go or Python. It prints a short report with all warnings; --verbose
+and --json have the details.
 
 A tariff or a scorecard is a table of bins with their points or factors, as CSV or
 xlsx; a rules file; or PMML with a scorecard, a regression, trees or segments.
@@ -46,7 +47,7 @@ and says about how many answers train an imitation of the model.
 
 Sealed trees are fastest if their columns were rounded to a few equal steps before
 training. Otherwise --public-cuts speeds them up by publishing the thresholds, and
---round-cuts by moving them. The report states the cost of each option. With
+--round-cuts by moving them. --verbose states the cost of each option. With
 --reason, each answer also has its main reasons; see docs/reference/reasons.md.
 
 With --garbled (experimental), members may answer single rows of sealed trees
@@ -192,16 +193,31 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 
 func printImport(env *cli.Env, r *report.Report, graph []spec.Operator) error {
 	if !env.JSON {
-		return env.Printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath,
-			r.Sealed != nil))
+		return printReport(env, r, display.PublishCommand(r.ModulePath, r.Sealed != nil))
 	}
 	r.Graph = graph
 	return env.PrintJSON(struct {
 		*report.Report
 
-		Path  string        `json:"module_path"`
-		Lines []report.Line `json:"lines"`
-	}{r, r.ModulePath, r.Lines()})
+		Path  string         `json:"module_path"`
+		Lines []display.Line `json:"lines"`
+		Brief []display.Line `json:"brief_lines"`
+	}{r, r.ModulePath, r.Lines(), r.Brief()})
+}
+
+// A textReport has a whole form and a brief one.
+type textReport interface {
+	Text() string
+	Brief() []display.Line
+}
+
+// printReport prints the report of an import and the next command, which is never wrapped.
+func printReport(env *cli.Env, r textReport, next string) error {
+	text := r.Text()
+	if !env.Verbose {
+		text = display.Report(r.Brief())
+	}
+	return env.Printf("%snext:  %s\n", text, next)
 }
 
 // printRefusedImport prints the details of a refusal as JSON, if it has any.

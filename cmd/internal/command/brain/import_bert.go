@@ -124,10 +124,5 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o spec.Option
 	if env.JSON {
 		return env.PrintJSON(report)
 	}
-	if o.Sealed {
-		return env.Printf("%snext:  cerberus seal publish %s\n", report.Text(), report.ModulePath)
-	}
-
-	return env.Printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
-		report.ModulePath)
+	return printReport(env, report, display.PublishCommand(report.ModulePath, o.Sealed))
 }

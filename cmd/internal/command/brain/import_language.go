@@ -87,7 +87,7 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 		return models.ImportError(err)
 	}
 	if !env.JSON {
-		return env.Printf("%s", importSummary(b, o))
+		return env.Printf("%s", importSummary(b, o, env.Verbose))
 	}
 
 	return env.PrintJSON(map[string]any{
@@ -99,35 +99,46 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 	})
 }
 
-func importSummary(b *convert.Brain, o convert.Options) string {
+// importSummary returns the report on a language model. Only if verbose may a line other than a
+// command be wider than [display.ReportColumns].
+func importSummary(b *convert.Brain, o convert.Options, verbose bool) string {
 	var s strings.Builder
-	m := b.Manifest
+	line := func(format string, args ...any) {
+		text := fmt.Sprintf(format, args...)
+		if !verbose {
+			text = display.Shortened(text, display.ReportColumns)
+		}
+		s.WriteString(text + "\n")
+	}
+
+	m, name := b.Manifest, display.ShellQuote(b.Name)
 	kind := "base model, which continues a text"
-	use := "chat " + b.Name
+	use := "chat " + name
 	switch {
 	case m.Task == abi.TaskClassify:
 		kind = "classifier with " + fmt.Sprint(len(m.Answer.Labels)) + " labels"
-		use = "ask " + b.Name + " TEXT"
+		use = "ask " + name + " TEXT"
 	case m.Task == abi.TaskEmbed:
 		kind = "sentence encoder with " + fmt.Sprint(m.Outputs[0].Length) + " dimensions"
-		use = "ask " + b.Name + " TEXT"
+		use = "ask " + name + " TEXT"
 	case b.Templated:
 		kind = "chat model"
 	}
 
-	fmt.Fprintf(&s, "%s: %s (%s), context of %d tokens\n", b.Name, kind, b.Architecture,
-		m.Inputs[0].Length)
+	line("%s: %s (%s), context of %d tokens", b.Name, kind, b.Architecture, m.Inputs[0].Length)
 	if o.Source != "" {
-		fmt.Fprintf(&s, "  source   %s at %.12s, licence %s\n", o.Source, o.Commit,
+		line("  source   %s at %.12s, licence %s", o.Source, o.Commit,
 			display.Plain(cmp.Or(o.Licence, "unknown")))
 	}
 
-	fmt.Fprintf(&s, "  files    %s (%s), %s (%s)\n", b.ModulePath,
+	line("  weights  public to nodes and clients; rounded to 8 bits, so answers can differ slightly")
+	line("  files    %s (%s), %s (%s)", b.ModulePath,
 		display.Megabytes(int64(len(b.Module))), b.ModelPath, display.Megabytes(m.Model.Size()))
-	fmt.Fprintf(&s, "  memory   %s on a node; %s per token of context on a client\n",
+	line("  memory   %s on a node; %s per token of context on a client",
 		display.Megabytes(b.Costs.NodeBytes), display.Megabytes(b.Costs.CacheBytes))
-	fmt.Fprintf(&s, "  traffic  %s and %d round trips per token\n",
+	line("  traffic  %s and %d round trips per token",
 		display.Megabytes(b.Costs.TrafficBytes), b.Costs.Products)
-	fmt.Fprintf(&s, "next:  cerberus dev --model %s\nthen:  cerberus %s\n", b.ModulePath, use)
+	fmt.Fprintf(&s, "next:  cerberus dev --model %s\nthen:  cerberus %s\n",
+		display.ShellQuote(filepath.ToSlash(b.ModulePath)), use)
 	return s.String()
 }

@@ -49,11 +49,3 @@ func (r *Additive) text(line func(label, format string, args ...any)) {
 		line("accepts", "%s; clients refuse other numbers", strings.Join(r.Accepted, "; "))
 	}
 }
-
-// reference names the answers with which the Brain was compared.
-func (r *Additive) reference() string {
-	if r.Generated {
-		return "the file's results for generated rows at the ends of its bands"
-	}
-	return "the file's results"
-}

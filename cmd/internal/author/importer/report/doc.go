@@ -7,4 +7,5 @@
 //
 // report.go has the report, and text.go its lines. sealed.go, reasons.go and additive.go each have
 // one optional part, with its lines. Notes and warnings are worded by the stage that finds them.
+// brief.go builds the short report, and consent.go decides what that must show in full.
 package report

@@ -58,12 +58,17 @@ func (r *Reasons) Warnings() (out []string) {
 	return out
 }
 
+// targetText names the outcome that the reasons explain.
+func (r *Reasons) targetText() string {
+	if r.Low {
+		return fmt.Sprintf("low %q", r.Target)
+	}
+	return fmt.Sprintf("%q", r.Target)
+}
+
 // text writes the report's lines on the reasons.
 func (r *Reasons) text(line func(label, format string, args ...any)) {
-	target := fmt.Sprintf("%q", r.Target)
-	if r.Low {
-		target = "low " + target
-	}
+	target := r.targetText()
 	if r.Weights == WeightsOfBaselines {
 		line("reasons", "for %s: the scorecard's own codes %s, ranked by their distance from its "+
 			"baselines. Every answer has them, which makes the model easier to copy; --no-reason-codes "+

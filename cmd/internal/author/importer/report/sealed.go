@@ -122,15 +122,9 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 			show.Bytes(e.MemoryBytes))
 	}
 
-	keys := r.Costs.KeyBytes
-	setting := r.Costs.MemberBytes
-	if r.Block != nil {
-		keys, setting = max(keys, r.Block.KeyBytes), max(setting, r.Block.MemberBytes)
-	}
-
-	flags := "--memory-bytes " + strings.ReplaceAll(show.Bytes(setting), " ", "")
-	if r.Long != nil && r.Long.MemberBytes > setting {
-		flags += fmt.Sprintf(", and --seal-memory-bytes %dMB for long blocks", r.Long.MemoryBytes/1e6)
+	keys, flags, long := r.memberNeeds()
+	if long != "" {
+		flags += ", and " + long + " for long blocks"
 	}
 
 	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
@@ -150,14 +144,32 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 	}
 }
 
+// memberNeeds returns the bytes of a client's keys, and a member's flag for its memory. long is
+// another flag, if long blocks need it.
+func (r *Report) memberNeeds() (keys int64, memory, long string) {
+	keys, setting := r.Costs.KeyBytes, r.Costs.MemberBytes
+	if r.Block != nil {
+		keys, setting = max(keys, r.Block.KeyBytes), max(setting, r.Block.MemberBytes)
+	}
+
+	if r.Long != nil && r.Long.MemberBytes > setting {
+		long = fmt.Sprintf("--seal-memory-bytes %dMB", r.Long.MemoryBytes/1e6)
+	}
+	return keys, "--memory-bytes " + strings.ReplaceAll(show.Bytes(setting), " ", ""), long
+}
+
+func (r *Sealed) cornersText() string {
+	return fmt.Sprintf("of the ranges, far from the rows: scores are off by up to %s of the largest",
+		show.Percent(math.Ceil(1000*r.Corners)/1000))
+}
+
 // TypicalSquares is a typical row's sum of squares, to which the projection adds 1.
 const TypicalSquares = 5
 
 // text writes the lines of a report that only a sealed Brain has.
 func (r *Sealed) text(line func(label, format string, args ...any)) {
 	if r.Corners > 0 {
-		line("corners", "of the ranges, far from the rows: scores are off by up to %s of the largest",
-			show.Percent(math.Ceil(1000*r.Corners)/1000))
+		line("corners", "%s", r.cornersText())
 	}
 	if r.Reasons != nil {
 		r.Reasons.text(line)

@@ -10,15 +10,10 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
-// A Line is a part of a report for people. The first has no label.
-type Line struct {
-	Label string `json:"label"`
-	Text  string `json:"text"`
-}
-
-// Text formats the report for people.
+// Text formats the whole report for people, as --verbose prints it.
 func (r *Report) Text() string {
 	var b strings.Builder
 	lines := r.Lines()
@@ -30,16 +25,12 @@ func (r *Report) Text() string {
 }
 
 // Lines returns the parts of [Report.Text].
-func (r *Report) Lines() (lines []Line) {
+func (r *Report) Lines() (lines []display.Line) {
 	line := func(label, format string, args ...any) {
-		lines = append(lines, Line{label, fmt.Sprintf(format, args...)})
-	}
-	readers := "Nodes and all who may ask can read the weights."
-	if r.Sealed != nil {
-		readers = "Sealed (experimental): only the seal's members get the weights."
+		lines = append(lines, display.Line{Label: label, Text: fmt.Sprintf(format, args...)})
 	}
 
-	line("", "%s: %s, %s. %s", r.Name, show.Count(r.Columns, "column"), r.Kind, readers)
+	line("", "%s: %s. %s", r.Name, r.factsText(), r.readersText())
 	if r.Additive != nil {
 		r.Additive.text(line)
 	}
@@ -60,8 +51,7 @@ func (r *Report) Lines() (lines []Line) {
 	}
 
 	if r.Clamped {
-		line("clamped", "a number outside its column's range counts as the nearer end, so a wrong "+
-			"unit goes unnoticed")
+		line("clamped", "%s", clampedText)
 	}
 	if r.Sealed == nil {
 		publicCostsText(r.Costs, line)
@@ -93,16 +83,36 @@ func (r *Report) Lines() (lines []Line) {
 	return lines
 }
 
-// comparedText names the reference, and reports whether production scores confirm it.
-func (r *Report) comparedText() string {
-	reference := "the ONNX file's outputs"
+const clampedText = "a number outside its column's range counts as the nearer end, so a wrong " +
+	"unit goes unnoticed"
+
+func (r *Report) factsText() string { return show.Count(r.Columns, "column") + ", " + r.Kind }
+
+func (r *Report) readersText() string {
+	if r.Sealed != nil {
+		return "Sealed (experimental): only the seal's members get the weights."
+	}
+	return "Nodes and all who may ask can read the weights."
+}
+
+// referenceText names the answers with which the Brain was compared.
+func (r *Report) referenceText() string {
 	switch {
 	case r.NumbersReference == ReferenceOriginal:
-		reference = "the trained model's predictions"
+		return "the trained model's predictions"
 	case r.Reference == ReferenceOriginal:
-		reference = "the trained model's labels"
+		return "the trained model's labels"
 	case r.Additive != nil:
-		reference = r.Additive.reference()
+		return "the file's results"
+	}
+	return "the ONNX file's outputs"
+}
+
+// comparedText names the reference, and reports whether production scores confirm it.
+func (r *Report) comparedText() string {
+	reference := r.referenceText()
+	if r.Additive != nil && r.Additive.Generated {
+		reference += " for generated rows at the ends of its bands"
 	}
 
 	if r.Scores == nil {
@@ -183,25 +193,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 			show.Percent(1-num.UpperShare(same.Differ, same.Rows, textConfidence)))
 	}
 
-	numbers := same.Numbers
-	if !r.Regression && len(numbers) > 0 {
-		all := judge.NumberError{Name: "a score"}
-		if r.Probabilities {
-			all.Name = "a probability"
-		}
-		if r.NumbersReference != r.Reference {
-			all.Name += ", against the file"
-		}
-
-		for _, n := range numbers {
-			all.Typical, all.P95 = max(all.Typical, n.Typical), max(all.P95, n.P95)
-			all.Largest = max(all.Largest, n.Largest)
-		}
-
-		numbers = []judge.NumberError{all}
-	}
-
-	for _, n := range numbers {
+	for _, n := range r.numberErrors(same) {
 		line("error", "of %s: typically %s, within %s in 95 %% of the rows, at most %s", n.Name,
 			show.Brief(n.Typical), show.Brief(n.P95), show.Brief(n.Largest))
 	}
@@ -221,6 +213,27 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 
 	line("refused", "%s of %d held-out rows: so fewer than %s of others", refused, r.HeldOut,
 		show.Percent(num.UpperShare(r.Refused, r.HeldOut, textConfidence)))
+}
+
+// numberErrors returns the errors of a regression's numbers, or the worst of a classifier's as one.
+func (r *Report) numberErrors(a judge.Agreement) []judge.NumberError {
+	if r.Regression || len(a.Numbers) == 0 {
+		return a.Numbers
+	}
+
+	all := judge.NumberError{Name: "a score"}
+	if r.Probabilities {
+		all.Name = "a probability"
+	}
+	if r.NumbersReference != r.Reference {
+		all.Name += ", against the file"
+	}
+
+	for _, n := range a.Numbers {
+		all.Typical, all.P95 = max(all.Typical, n.Typical), max(all.P95, n.P95)
+		all.Largest = max(all.Largest, n.Largest)
+	}
+	return []judge.NumberError{all}
 }
 
 // precisionText describes the error that encryption adds to the errors of the conversion.
