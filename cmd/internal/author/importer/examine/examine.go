@@ -186,13 +186,19 @@ func (e *examination) settles(lines []recipe.Line, results map[string][]float64)
 // reportInputs adds the published names to the report, and the comparison with the production
 // system. The columns that this comparison has read do not count as ignored.
 func reportInputs(d *draft.Draft) {
-	r, checked := d.Report, d.Job.Options.CheckedColumns()
+	r, o := d.Report, d.Job.Options
 	r.Scores = d.Job.Judge.Production
-	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
-		return slices.ContainsFunc(checked, func(c string) bool { return inputs.SamePlain(c, name) })
-	})
+	r.Ignored = without(r.Ignored, o.CheckedColumns())
+	r.Leftover = without(r.Ignored, o.Ignore)
 
 	names, warnings := d.Job.Table.Client.PublishedNames(d.Recipe.Encode)
 	r.Names = names
 	d.Warnings = append(d.Warnings, warnings...)
+}
+
+// without returns the columns that have none of the names.
+func without(columns, names []string) []string {
+	return slices.DeleteFunc(slices.Clone(columns), func(column string) bool {
+		return slices.ContainsFunc(names, func(n string) bool { return inputs.SamePlain(n, column) })
+	})
 }

@@ -95,8 +95,8 @@ func (r *Report) cautions() (texts []string) {
 	if r.Clamped {
 		texts = append(texts, clampedText)
 	}
-	if len(r.Ignored) > 0 {
-		texts = append(texts, "the import ignores the columns "+show.List(r.Ignored))
+	if len(r.Leftover) > 0 {
+		texts = append(texts, "the import ignores the columns "+show.List(r.Leftover))
 	}
 	if len(r.Unread) > 0 && r.Coverage.Unanswered == 0 { // Otherwise a warning has the causes.
 		texts = append(texts, "some rows were not read: "+strings.Join(r.Unread, "; "))

@@ -69,6 +69,8 @@ type Report struct {
 	Long  *spec.Costs    `json:"long,omitempty"`
 	// Graph is set if [spec.Options.Explain] is.
 	Graph []spec.Operator `json:"graph,omitempty"`
+	// Leftover has the ignored columns that no option names.
+	Leftover []string `json:"-"`
 	// Module and ModulePath identify the built module.
 	Module     abi.Digest `json:"-"`
 	ModulePath string     `json:"-"`
