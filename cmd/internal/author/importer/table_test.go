@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // changed writes the table of [people] after change has edited its lines, the header first.
@@ -106,6 +107,11 @@ func TestOtherColumns(t *testing.T) {
 	}
 	r, err := importer.Import(t.Context(), options(t, dir+"model.onnx", path))
 	if err != nil || r.Original == nil || !slices.Equal(r.Ignored, []string{"yesterday"}) {
-		t.Errorf("%+v, %v", r, err)
+		t.Fatalf("%+v, %v", r, err)
+	}
+
+	const warning = "the import ignores the columns yesterday"
+	if !slices.Contains(r.Brief(), display.Line{Label: "warning", Text: warning}) {
+		t.Error(r.Brief())
 	}
 }

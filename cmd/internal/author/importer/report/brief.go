@@ -151,7 +151,7 @@ func (r *Report) briefCosts() []display.Line {
 		show.Duration(table.RunUS), show.Bytes(table.UploadBytes+table.DownloadBytes))
 
 	keys, memory, long := r.memberNeeds()
-	setup := fmt.Sprintf("keys %s once; a member needs %s", show.Bytes(keys), memory)
+	setup := fmt.Sprintf("%s; a member needs %s", keysText(keys), memory)
 	if long != "" {
 		setup += " " + long
 	}
@@ -171,9 +171,16 @@ func briefPublicCosts(c spec.Costs) []display.Line {
 		costs += "; " + show.Duration(c.ProveUS) + " for its proof"
 	}
 
-	setup := fmt.Sprintf("keys %s once; a node needs %s of memory", show.Bytes(c.KeyBytes),
+	setup := fmt.Sprintf("%s; a node needs %s of memory", keysText(c.KeyBytes),
 		show.Bytes(c.NodeBytes))
 	return []display.Line{{Label: "costs", Text: costs}, {Label: "setup", Text: setup}}
+}
+
+func keysText(bytes int64) string {
+	if bytes == 0 {
+		return "no keys"
+	}
+	return "keys " + show.Bytes(bytes) + " once"
 }
 
 // briefLists returns the lines whose length depends on the model: its public parts, and the numbers

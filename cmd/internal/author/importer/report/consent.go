@@ -62,7 +62,7 @@ func (r *Report) publicParts() (parts []string) {
 		names += len(n.Names)
 	}
 
-	columns := "the columns with their ranges"
+	columns := "its columns' ranges"
 	if names > 0 {
 		columns += " and " + show.Count(names, "category name")
 	}
