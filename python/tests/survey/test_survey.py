@@ -21,7 +21,8 @@ def export(name, settings, **options):
     trained = survey.train(DATA, name, **settings)
     with tempfile.TemporaryDirectory() as out, redirect_stdout(io.StringIO()) as text:
         cerberus.export(*trained[:3], "m", sealed=True, out=out, **options)
-        return json.loads(Path(out, "m", "report.json").read_text()), " ".join(text.getvalue().split())
+        report = json.loads(Path(out, "m", "report.json").read_text())
+    return report, " ".join(text.getvalue().split())
 
 
 class SurveyTest(unittest.TestCase):
