@@ -49,7 +49,7 @@ help: ## List the targets
 VERBOSE ?=
 
 .PHONY: try
-try: ## Build the program, score a table with a sealed model, and get a proven answer; VERBOSE=1 adds details
+try: ## Build the program, prove a Brain's answer, and score a table with a sealed model; VERBOSE=1 adds details
 	@echo 'Building bin/cerberus, which takes a few minutes the first time.'
 	go build -o bin/cerberus ./cmd/cerberus
 	examples/try.sh $(if $(VERBOSE),--verbose)
@@ -797,7 +797,7 @@ python-tests = OMP_NUM_THREADS=1 PYTHONPATH=$(CURDIR)/python/tests/client:$(CURD
 TABLES ?=
 
 .PHONY: test-wheel
-test-wheel: $(PYTHON_TOOLS)/installed ## Install the wheel into an empty environment; test the client, README's example, tables and models
+test-wheel: $(PYTHON_TOOLS)/installed ## Install the wheel into an empty environment; test the client, tables and models
 	python3 -m venv --clear --without-pip bin/wheel-env
 	$(call install-wheels,bin/wheel-env)
 	$(call python-tests,bin/wheel-env/bin/python -W error,client)

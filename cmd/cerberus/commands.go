@@ -23,12 +23,10 @@ import (
 
 // The titles under which the help lists the commands.
 const (
-	getStarted  = "Get started:"
-	publish     = "Publish:"
-	checkAndPay = "Check and pay:"
-	integrate   = "Integrate:"
-	mine        = "Mine:"
-	operation   = "Operate:"
+	authors   = "For Brain authors:"
+	operators = "For node operators:"
+	clients   = "For clients:"
+	otherUses = "Other uses:"
 )
 
 // A command is a row in the table of commands.
@@ -44,42 +42,40 @@ type command struct {
 // commands returns the table of commands. The groups appear in the help in this order.
 func commands() []command {
 	return []command{
-		{group: getStarted, build: node.NewDev},
-		{group: getStarted, build: ask.New},
-		{group: getStarted, build: chat.New},
-		{group: getStarted, build: serve.NewWeb},
-		{group: getStarted, build: brain.NewBrains},
+		{group: authors, build: node.NewDev},
+		{group: authors, build: brain.New},
+		{group: authors, build: seal.New},
+		{group: authors, build: exam.NewEval},
+		{group: authors, build: exam.New},
 
-		{group: publish, build: brain.New},
-		{group: publish, build: exam.NewEval},
-		{group: publish, build: exam.New},
-		{group: publish, build: library.New},
-		{group: publish, build: seal.New},
-		{group: publish, build: study.New},
+		{group: operators, build: node.New},
+		{group: operators, build: operate.NewCluster},
+		{group: operators, build: operate.NewRole},
+		{group: operators, build: operate.NewStatus},
+		{group: operators, build: operate.NewDoctor},
+		{group: operators, build: operate.NewBackup},
+		{group: operators, build: account.NewNetwork},
+		{group: operators, build: proof.NewCeremony},
+		{group: operators, build: operate.NewDebug},
+		{group: operators, build: pool.NewMine},
+		{group: operators, build: pool.NewValidate},
+		{group: operators, build: pool.New},
 
-		{group: checkAndPay, build: tasks.New},
-		{group: checkAndPay, build: verify},
-		{group: checkAndPay, build: tasks.NewAttestation},
-		{group: checkAndPay, build: proof.NewSetup},
-		{group: checkAndPay, build: tasks.NewKeys},
-		{group: checkAndPay, build: account.New},
+		{group: clients, build: ask.New},
+		{group: clients, build: brain.NewBrains},
+		{group: clients, build: serve.New},
+		{group: clients, build: serve.NewWeb},
+		{group: clients, build: serve.NewMCP},
+		{group: clients, build: verify},
+		{group: clients, build: tasks.NewAttestation},
+		{group: clients, build: proof.NewSetup},
+		{group: clients, build: tasks.New},
+		{group: clients, build: tasks.NewKeys},
+		{group: clients, build: account.New},
 
-		{group: integrate, build: serve.New},
-		{group: integrate, build: serve.NewMCP},
-
-		{group: mine, build: pool.NewMine},
-		{group: mine, build: pool.NewValidate},
-		{group: mine, build: pool.New},
-
-		{group: operation, build: node.New},
-		{group: operation, build: operate.NewStatus},
-		{group: operation, build: operate.NewDoctor},
-		{group: operation, build: operate.NewCluster},
-		{group: operation, build: operate.NewRole},
-		{group: operation, build: account.NewNetwork},
-		{group: operation, build: operate.NewBackup},
-		{group: operation, build: proof.NewCeremony},
-		{group: operation, build: operate.NewDebug},
+		{group: otherUses, build: chat.New},
+		{group: otherUses, build: library.New},
+		{group: otherUses, build: study.New},
 
 		{build: newVersion},
 

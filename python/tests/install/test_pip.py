@@ -12,14 +12,14 @@ class PipTest(Case):
     """Each installation is into an empty environment outside the clone."""
 
     def test_same_files_as_the_wheel(self):
-        """Both ways install the files of `make wheel`, and README's example runs."""
+        """Both ways install the files of `make wheel`, and the package's example runs."""
         clone = self.directory / "clone"
         self.execute("git", "clone", "--quiet", ROOT, clone)
         commit = self.execute("git", "-C", clone, "rev-parse", "HEAD")[:7]
         self.execute("make", "-C", clone, "wheel", "TARGETS=host", f"PYTHON={sys.executable}")
         [wheel] = map(zipfile.ZipFile, clone.glob("dist/cerberus_host-*.whl"))
-        [_, (command, _)] = blocks("README.md", "sh")
-        [(source, output)] = blocks("README.md", "python")
+        [(command, _)] = blocks("python/README.md", "sh")
+        [(source, output)] = blocks("python/README.md", "python")
         for name, install in {
             "local": f"cd clone && {command}",
             "url": f"pip install 'cerberus-host[export] @ git+file://localhost{clone}'",

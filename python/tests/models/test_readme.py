@@ -1,4 +1,4 @@
-"""The example of the project's README runs with the installed package and its extra "export"."""
+"""The example of the package's README runs once it is installed with the extra "export"."""
 
 import sys
 
@@ -9,7 +9,7 @@ class ReadmeTest(Case):
     """The example runs in an empty directory."""
 
     def test_readme(self):
-        """It prints the line that follows it."""
-        [(source, output)] = blocks("README.md", "python")
+        """It prints the last line that follows it."""
+        [(source, output)] = blocks("python/README.md", "python")
         got = self.execute(sys.executable, "-c", source)
         self.assertEqual(got.splitlines()[-1], output.splitlines()[-1])

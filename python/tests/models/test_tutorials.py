@@ -114,8 +114,7 @@ class TutorialTest(Tutorial):
     """The tutorials for a newcomer."""
 
     def test_tutorials(self) -> None:
-        """The second tutorial continues the first."""
-        self.follow("start/first-prediction.md")
+        """The tutorial that needs Python runs; the tests of cmd/cerberus follow the first three."""
         self.follow("start/secret-model.md")
 
 

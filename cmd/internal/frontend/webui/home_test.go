@@ -2,7 +2,6 @@ package webui
 
 import (
 	"context"
-	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -60,17 +59,6 @@ func TestFirstPageNamesEveryKind(t *testing.T) {
 	reader.err = &client.RPCError{Code: connect.CodeUnimplemented}
 	_, page = v.call("GET /view/home", nil)
 	wantText(t, page, "!could not be listed")
-}
-
-func TestFirstPageOpensLikeREADME(t *testing.T) {
-	readme, err := os.ReadFile("../../../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	title := newVisitor(t).server.words.text("en", "home.title")
-	if !strings.HasPrefix(string(readme), "# cerberus\n\n"+title+".") {
-		t.Errorf("README.md does not open with %q", title)
-	}
 }
 
 // staleBrains has a cached description that may differ from the current one.
