@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -47,13 +46,7 @@ func TestImportLanguageModel(t *testing.T) {
 		}
 	}
 
-	_, text := command(tinyModels+"gpt2", "--name", strings.Repeat("n", 64))
-	facts, _, ok := strings.Cut(text, "next:  ") // The commands may be wider.
-	if !ok || strings.Count(text, "\n") > 12 || regexp.MustCompile(`.{101}`).MatchString(facts) {
-		t.Errorf("the report is too long:\n%s", text)
-	}
-
-	_, text = command(tinyModels+"distilbert", "--name", "tone", "--json")
+	_, text := command(tinyModels+"distilbert", "--name", "tone", "--json")
 	var report struct {
 		Task   string     `json:"task"`
 		Module abi.Digest `json:"module"`

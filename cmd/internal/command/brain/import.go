@@ -22,8 +22,8 @@ import (
 )
 
 const importLong = `Import creates a Brain from a trained model, and writes NAME.wasm and NAME.model.
-It needs no Go or Python. It prints a short report with all warnings; --verbose
-and --json have the details.
+It needs no Go or Python. On a terminal it prints a short report with all
+warnings; --verbose, --json and a pipe get the details.
 
 A tariff or a scorecard is a table of bins with their points or factors, as CSV or
 xlsx; a rules file; or PMML with a scorecard, a regression, trees or segments.
@@ -214,7 +214,7 @@ type textReport interface {
 // printReport prints the report of an import and the next command, which is never wrapped.
 func printReport(env *cli.Env, r textReport, next string) error {
 	text := r.Text()
-	if !env.Verbose {
+	if env.Brief() {
 		text = display.Report(r.Brief())
 	}
 	return env.Printf("%snext:  %s\n", text, next)

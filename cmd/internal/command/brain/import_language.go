@@ -87,7 +87,7 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 		return models.ImportError(err)
 	}
 	if !env.JSON {
-		return env.Printf("%s", importSummary(b, o, env.Verbose))
+		return env.Printf("%s", importSummary(b, o, !env.Brief()))
 	}
 
 	return env.PrintJSON(map[string]any{
