@@ -55,7 +55,7 @@ func PublishCommand(modulePath string, sealed bool) string {
 	if sealed {
 		return "cerberus seal publish " + modulePath
 	}
-	return "cerberus brain register " + modulePath + " --brain 9 --activate"
+	return "cerberus brain register " + modulePath + " --activate"
 }
 
 // Accuracy formats the accuracy of an exam with its confidence interval.
