@@ -195,8 +195,23 @@ func checkWrittenAnswers(t *testing.T, home string) {
 		append(with, "small", "--json")...)
 }
 
-// TestFirstContact follows the README, with the shipped Brains and a setup that dev generates. The
-// question is typed while the node still starts.
+func TestDevLogsLittleOnATerminal(t *testing.T) {
+	slowtest.Heavy(t)
+	const log, ready = "level=INFO", "serving seals at"
+
+	for flag, want := range map[string]string{"--verbose=false": ready, "--log-level=info": log} {
+		_, screen := onTerminal(t, t.TempDir(), "cerberus", "dev", "--listen", "127.0.0.1:0",
+			"--setup-dir=", "--brains", brains(t).dir, flag)
+
+		got := awaitText(t, screen, log, ready)
+		if got != want {
+			t.Errorf("with %s, %q came before %q", flag, got, want)
+		}
+	}
+}
+
+// TestFirstContact follows the client's tutorial, with the shipped Brains and a setup that dev
+// generates. The question is typed while the node still starts.
 func TestFirstContact(t *testing.T) {
 	slowtest.Only(t)
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")

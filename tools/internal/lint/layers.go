@@ -59,7 +59,7 @@ func Walls() []Wall {
 		noFlags   = "a package that owns a subject knows no command line"
 	)
 	return []Wall{
-		{From: "abi", To: protobufLib, Why: "guests compile the contract"},
+		{From: "abi", To: protobufLib, Why: "a guest may compile the contract"},
 		{From: "client", To: "raftstore/...", Why: stateless},
 		{From: "client", To: raftLib, Why: stateless},
 		{From: "client", To: bboltLib, Why: stateless},

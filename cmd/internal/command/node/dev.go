@@ -125,6 +125,10 @@ func runDev(
 	if err != nil {
 		return err
 	}
+	if env.Brief() && !flags.given(c, "log_level") {
+		cfg.LogLevel = "warn" // Raft's progress would bury the reports that a person waits for.
+	}
+
 	started := env.MarkStarting(cfg.Listen)
 	defer started()
 
