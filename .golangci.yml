@@ -333,7 +333,7 @@ linters:
           - forbidigo
         text: panic
       # A Wasm reactor has no main that runs: its init is where it starts.
-      - path: ^(plugins|sdk-wasm/go/example|sdk-wasm/go/calc/examples|internal/recipe/guest)/.*\.go$
+      - path: ^(plugins|sdk-wasm/go/example|sdk-wasm/go/calc/examples|examples/loan|internal/recipe/guest)/.*\.go$
         linters:
           - gochecknoinits
       # Errno is what every system interface calls its closed list of codes.

@@ -15,7 +15,7 @@ func Layers() []string {
 		"plugins/...",
 		"cmd/internal/...",
 		"cmd/...",
-		"test/... tools/...",
+		"test/... tools/... examples/...",
 	}
 }
 
