@@ -170,7 +170,7 @@ class ListsTest(Case):
             cerberus.export(model, X[600:], None, "model", **options)
         self.assertRegex(report.getvalue(), r"answers +approximate; largest error of ")
         self.assertRegex(report.getvalue(), r"warning +approximate: round_cuts has moved")
-        self.assertIn('details     pass options=["--verbose"]\n', report.getvalue())
+        self.assertIn('for more, pass options=["--verbose"]\n', report.getvalue())
         self.assertNotRegex(report.getvalue().partition("next:")[0], r".{101}")
         with self.assertRaisesRegex(cerberus.ExportError, "public_cuts=True .* round_cuts"):
             cerberus.export(model, X[600:], None, "model", public_cuts=True, **options)

@@ -18,8 +18,15 @@ type Line struct {
 	Text  string `json:"text"`
 }
 
-// Details returns the line of a brief report that points to the whole one.
-func Details() Line { return Line{Label: "details", Text: "add --verbose"} }
+// Details returns the line of a brief report that points to the whole one. For a sealed Brain, it
+// also names the files with the weights.
+func Details(sealed bool) Line {
+	text := "add --verbose"
+	if sealed {
+		text = "keep the .model file and the directory secret; for more, " + text
+	}
+	return Line{Label: "details", Text: text}
+}
 
 // Title returns the first line of a brief report. If that would be too wide, it takes the short
 // form of its last sentence, and then shortens the name.

@@ -58,11 +58,11 @@ func (r *Report) Brief() []display.Line {
 	h, c := r.HeldOut, r.Costs
 	readers, short := "Nodes and all who may ask can read the weights.", "Not sealed."
 	public, checker := "the whole model, with the ranges that your texts gave it", "a client"
-	setup := fmt.Sprintf("keys %.0f MB once", float64(c.KeyBytes)/1e6)
+	resources := fmt.Sprintf("keys %.0f MB once", float64(c.KeyBytes)/1e6)
 	if s := r.Sealed; s != nil {
 		readers, short = "Only the seal's members can read the weights.", "Sealed."
 		public, checker = s.publicText(), "a second member"
-		setup += fmt.Sprintf("; a member needs --memory-bytes %dMB", s.MemberBytes/1e6)
+		resources += fmt.Sprintf("; a member needs --memory-bytes %dMB", s.MemberBytes/1e6)
 		c.OutputBytes = int64(s.AnswerBytes)
 	}
 
@@ -83,9 +83,9 @@ func (r *Report) Brief() []display.Line {
 	}
 	line("costs", "%.1f MB and %.2f million FHE steps for a question; %s repeats them",
 		float64(c.InputBytes+c.OutputBytes)/1e6, c.Steps()/1e6, checker)
-	line("setup", "%s", setup)
+	line("resources", "%s", resources)
 
-	lines = append(lines, display.Details())
+	lines = append(lines, display.Details(r.Sealed != nil))
 	for _, w := range r.Warnings {
 		line("warning", "%s", w)
 	}

@@ -383,6 +383,8 @@ func countProblem(takes, have int, left, labels []string) spec.Problem {
 
 	if len(labels) > 0 {
 		p.What += ", besides " + show.List(labels)
+	} else if have > takes {
+		p.What += "; one more column may have the correct answers"
 	}
 	return p
 }

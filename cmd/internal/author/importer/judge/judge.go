@@ -152,7 +152,8 @@ func (j *Judge) dropGuessedTruth(v *split.View, t *inputs.Table, named []string)
 
 // LostGaps describes the models for which [split.View.LostGaps] is true.
 const lostGaps = "the rows have empty cells, which the file's trees all send the same way: " +
-	"skl2onnx does not export the direction that a forest has learned"
+	"skl2onnx does not export the direction that a forest has learned, and a model that was " +
+	"trained without empty cells has learned none"
 
 // faithful refuses a file whose own outputs miss the limits against the trained model's answers.
 func (j *Judge) faithful(file Reference, gaps bool) error {

@@ -26,7 +26,7 @@ func (r *Report) Brief() []display.Line {
 		{Label: "answers", Text: r.briefAnswers()},
 		{Label: "compared", Text: r.briefCompared()},
 	}
-	tail := slices.Concat(r.briefCopy(), r.briefCosts(), []display.Line{display.Details()})
+	tail := append(slices.Concat(r.briefCopy(), r.briefCosts()), display.Details(r.Sealed != nil))
 
 	room := display.ReportLines - 1 - strings.Count(display.Report(slices.Concat(head, tail)), "\n")
 	lists, overflow := r.briefLists(room)
@@ -64,7 +64,8 @@ func (r *Report) briefVerdict() string {
 
 	// Such rows have a warning, so the line may be long.
 	if c := r.Coverage; c.Unanswered > 0 {
-		text += fmt.Sprintf("; but the model cannot answer %d of all %d rows", c.Unanswered, c.Rows)
+		text = fmt.Sprintf("the model cannot answer %d of the %d rows; of the others, %s", c.Unanswered,
+			c.Rows, text)
 	}
 	return text
 }
@@ -120,7 +121,8 @@ func (r *Report) briefCopy() []display.Line {
 	}
 
 	line := display.Line{
-		Label: "imitation", Text: fmt.Sprintf("roughly %d answers train a similar model", s.CopyAnswers),
+		Label: "imitation",
+		Text:  fmt.Sprintf("roughly %d answers, or fewer, train a similar model", s.CopyAnswers),
 	}
 	if s.Linear {
 		line = display.Line{
@@ -151,11 +153,11 @@ func (r *Report) briefCosts() []display.Line {
 		show.Duration(table.RunUS), show.Bytes(table.UploadBytes+table.DownloadBytes))
 
 	keys, memory, long := r.memberNeeds()
-	setup := fmt.Sprintf("%s; a member needs %s", keysText(keys), memory)
+	resources := fmt.Sprintf("%s; a member needs %s", keysText(keys), memory)
 	if long != "" {
-		setup += " " + long
+		resources += " " + long
 	}
-	return []display.Line{{Label: "costs", Text: costs}, {Label: "setup", Text: setup}}
+	return []display.Line{{Label: "costs", Text: costs}, {Label: "resources", Text: resources}}
 }
 
 func briefPublicCosts(c spec.Costs) []display.Line {
@@ -171,9 +173,9 @@ func briefPublicCosts(c spec.Costs) []display.Line {
 		costs += "; " + show.Duration(c.ProveUS) + " for its proof"
 	}
 
-	setup := fmt.Sprintf("%s; a node needs %s of memory", keysText(c.KeyBytes),
+	resources := fmt.Sprintf("%s; a node needs %s of memory", keysText(c.KeyBytes),
 		show.Bytes(c.NodeBytes))
-	return []display.Line{{Label: "costs", Text: costs}, {Label: "setup", Text: setup}}
+	return []display.Line{{Label: "costs", Text: costs}, {Label: "resources", Text: resources}}
 }
 
 func keysText(bytes int64) string {
