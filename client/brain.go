@@ -327,7 +327,8 @@ func parseRef(ref string) (string, *abi.Digest, error) {
 	}
 	pin, err := abi.ParseDigest(pinText)
 	if err != nil {
-		return "", nil, fmt.Errorf("%w: %w", ErrUsage, err)
+		return "", nil, fmt.Errorf("%w: %w; a client names a version by its digest, which "+
+			"`cerberus brain list` shows", ErrUsage, err)
 	}
 	return name, &pin, nil
 }

@@ -235,6 +235,8 @@ func TestCommandsTakeNamesAndDirectories(t *testing.T) {
 		t.Errorf("%+v follows %+v", second, first)
 	}
 
+	w.run(exitOK, "brain register stone", "has the version 1.0.0 too")
+	w.run(exitUsage, "ask stone@1.0.0 age=60", "names a version by its digest")
 	w.run(exitUsage, "brain activate stone@1.0.0", "ambiguous", first.Module, second.Module)
 	w.run(exitOK, "brain activate stone@"+strings.TrimPrefix(second.Module, "sha256:")[:12])
 	w.run(exitOK, "ask stone age=60 --attest=none", "score -0.150")

@@ -85,6 +85,33 @@ func FindVersion(
 	return chooseVersion(versionsOf(brains, id), id, text)
 }
 
+// VersionWarnings reports whether a registered module shares its version with another of its Brain.
+// The registration has succeeded, so a failed check is a warning too.
+func VersionWarnings(
+	ctx context.Context, c *client.Client, id abi.BrainID, module abi.Digest,
+) []string {
+	brains, err := c.Brains(ctx)
+	if err != nil {
+		return []string{"the version was not compared with the Brain's others: " + err.Error()}
+	}
+
+	all := versionsOf(brains, id)
+	own := slices.IndexFunc(all, func(v Version) bool { return v.Module.Equal(module) })
+	if own < 0 {
+		return nil
+	}
+
+	var warnings []string
+	for i, v := range all {
+		if i != own && !v.removed && v.version == all[own].version {
+			warnings = append(warnings, fmt.Sprintf("module %s has the version %s too, so only their "+
+				"digests tell them apart; raise the version after each change", v.Module.Short(),
+				display.Plain(v.version)))
+		}
+	}
+	return warnings
+}
+
 func versionsOf(brains []*cerberusv1.Brain, id abi.BrainID) (list []Version) {
 	for _, b := range brains {
 		number := abi.BrainID(b.GetNumber())

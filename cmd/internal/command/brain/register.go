@@ -123,8 +123,11 @@ func register(
 		}
 	}
 
+	warnings := modules.ModelWarnings(module)
+	warnings = append(warnings, modules.VersionWarnings(ctx, conn.Client, id, digest)...)
+
 	conn.Progress.Done()
-	for _, warning := range modules.ModelWarnings(module) {
+	for _, warning := range warnings {
 		err = errors.Join(err, env.NoticeLine("warning: "+warning))
 	}
 	if err != nil {
