@@ -104,8 +104,8 @@ func VersionWarnings(
 	var warnings []string
 	for i, v := range all {
 		if i != own && !v.removed && v.version == all[own].version {
-			warnings = append(warnings, fmt.Sprintf("module %s has the version %s too, so only their "+
-				"digests tell them apart; raise the version after each change", v.Module.Short(),
+			warnings = append(warnings, fmt.Sprintf("module %s has the version %s too, so activate or "+
+				"retire them by their digests; raise the version after each change", v.Module.Short(),
 				display.Plain(v.version)))
 		}
 	}
