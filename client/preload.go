@@ -80,6 +80,9 @@ func (p *preload) giveTo(b *Brain) bool {
 		return false
 	}
 	b.sandbox, b.recipe, b.tables = p.brain.sandbox, p.brain.recipe, p.brain.tables
+
+	// The preload has not read the module's descriptions, so its form would give no notices.
+	b.form = b.requestForm()
 	return true
 }
 

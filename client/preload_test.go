@@ -15,6 +15,11 @@ func TestPreloadServesOnlyThePinnedModule(t *testing.T) {
 	defer c.Close()
 
 	module := blindtest.New(t).Module
+	manifest, err := abi.ModuleManifest(module)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	pinned, other := abi.SumDigest(module), abi.Digest{1}
 	err = c.writeLock(&Lock{
 		Clusters: map[string]string{c.addresses[0]: "cluster"},
@@ -41,13 +46,16 @@ func TestPreloadServesOnlyThePinnedModule(t *testing.T) {
 		{"a new version", "risk", nil, other, false},
 		{"a cached file with another digest", "corrupt", nil, other, false},
 	} {
-		b := &Brain{client: c, module: test.current}
+		b := &Brain{client: c, module: test.current, manifest: manifest}
 		ahead := c.startPreload(t.Context(), test.name, test.pin)
 		got := ahead.giveTo(b)
 		ahead.stop()
 
 		if got != test.want || (b.sandbox != nil) != test.want {
 			t.Errorf("%s: preloaded is %t, want %t", test.what, got, test.want)
+		}
+		if got && (b.form == nil || b.form == ahead.brain.form) {
+			t.Errorf("%s: the Brain has no form of its own for its requests", test.what)
 		}
 	}
 }
