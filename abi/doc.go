@@ -3,7 +3,7 @@
 // module may import.
 //
 // It imports only the standard library and compiles for every target, including wasip1, because
-// the host, the client and the state machine all depend on it, and a guest may too.
+// guests, the host, the client and the state machine all depend on it.
 //
 // Start with [Functions] (the host function table, from which guest stubs, host registration and
 // docs/ABI.md are generated), [Manifest] (a module's description of itself) and [Errno] (the closed
