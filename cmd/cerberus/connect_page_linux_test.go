@@ -96,7 +96,7 @@ func quickStart(t *testing.T) *strings.Replacer {
 
 	return strings.NewReplacer(
 		"cerberus dev", fmt.Sprintf("cerberus dev --brains %q --setup-dir %q", dir, setup),
-		"cerberus serve", "cerberus serve --allow-development-setup")
+		"$ cerberus serve", "$ cerberus serve --allow-development-setup")
 }
 
 // startConnectPage starts the guide's node and server, in a directory that has the examples.
