@@ -125,7 +125,7 @@ func runDev(
 	if err != nil {
 		return err
 	}
-	if env.Brief() && !flags.given(c, "log_level") {
+	if env.Brief() && cli.IsTerminal(env.Err) && !flags.given(c, "log_level") {
 		cfg.LogLevel = "warn" // Raft's progress would bury the reports that a person waits for.
 	}
 
