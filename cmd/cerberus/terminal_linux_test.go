@@ -167,6 +167,22 @@ func TestOnATerminal(t *testing.T) {
 		"knead the dough")
 
 	checkWrittenAnswers(t, home)
+	checkConfirmations(t, home)
+}
+
+// checkConfirmations runs the commands that admit a client, which tell a person what they did.
+func checkConfirmations(t *testing.T, home string) {
+	t.Helper()
+
+	account := "0x" + strings.Repeat("1", 40)
+	expectTyped(t, home, 0, "^granted the role author to "+account+"\n$",
+		"role", "grant", account, "Author")
+	expectTyped(t, home, 0, "^revoked the role author from "+account+"\n$",
+		"role", "revoke", account, "author")
+	expectTyped(t, t.TempDir(), exitRefused, "^cerberus: ", "role", "grant", account, "author")
+
+	setup := "sha256:" + strings.Repeat("1", 64)
+	expectTyped(t, t.TempDir(), 0, "^trusted setup "+setup+"\n", "setup", "trust", setup)
 }
 
 // checkWrittenAnswers has a model write answers from the library "recipes".
@@ -207,6 +223,20 @@ func TestDevLogsLittleOnATerminal(t *testing.T) {
 		if got != want {
 			t.Errorf("with %s, %q came before %q", flag, got, want)
 		}
+	}
+}
+
+func TestDevKeepsARedirectedLog(t *testing.T) {
+	slowtest.Heavy(t)
+	path := filepath.Join(t.TempDir(), "dev.log")
+
+	const script = `exec cerberus dev --listen 127.0.0.1:0 --setup-dir= --brains "$0" 2>"$1"`
+	_, screen := onTerminal(t, t.TempDir(), "sh", "-c", script, brains(t).dir, path)
+	awaitText(t, screen, "node listens on")
+
+	log, err := os.ReadFile(path)
+	if err != nil || !strings.Contains(string(log), "level=INFO") {
+		t.Errorf("the log has no line of the level INFO: %q, %v", log, err)
 	}
 }
 

@@ -27,9 +27,11 @@ func NewRole(env *cli.Env) *cobra.Command {
 	for _, grant := range []bool{true, false} {
 		use := "grant ADDRESS admin|author|client|validator"
 		short := "Grant a role to an account (admins)"
+		confirmation := "granted the role %s to %s\n"
 		if !grant {
 			use = "revoke ADDRESS admin|author|client|validator"
 			short = "Revoke a role from an account (admins)"
+			confirmation = "revoked the role %s from %s\n"
 		}
 
 		sub := &cobra.Command{
@@ -47,7 +49,13 @@ func NewRole(env *cli.Env) *cobra.Command {
 				}
 
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-					return conn.SetRole(ctx, who, cerberusv1.Role(role), grant)
+					err := conn.SetRole(ctx, who, cerberusv1.Role(role), grant)
+					if err != nil || !env.Brief() {
+						return err
+					}
+
+					conn.Progress.Done()
+					return env.Printf(confirmation, strings.ToLower(args[1]), who)
 				})(c, nil)
 			},
 		}

@@ -117,6 +117,10 @@ func newSetupTrust(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
+			if s.Kind == "" && env.Brief() {
+				return env.Printf("trusted setup %s\nits key is fetched with the first proof\n", s.Digest)
+			}
 			return printSetup(env, s)
 		}),
 	}
