@@ -358,8 +358,10 @@ func (b *ObjectTable) Set(row int, column string, c Cell) error {
 // Table puts the rows under the names of all.
 func (b *ObjectTable) Table() (*Table, error) {
 	switch {
-	case len(b.names) == 0:
+	case len(b.rows) == 0:
 		return nil, Coded(CodeEmpty, inputError("the table is empty"))
+	case len(b.names) == 0:
+		return nil, Coded(CodeEmpty, inputError("no row has a value"))
 	case len(b.rows)*len(b.names) > CellsMax:
 		return nil, inputError("the rows have %d different keys in total: use the same keys in every row",
 			len(b.names))

@@ -206,12 +206,18 @@ func (r *reader) checkColumns() error {
 		if others != nil {
 			also = ". The same holds for " + strings.Join(others, ", ")
 		}
-		if r.missing() != nil {
+		if r.missing() != nil && !r.options.Records {
 			also += ". The columns are " + ingest.List(r.columnNames())
 		}
+
+		advice := fmt.Sprintf("Use it with --column %.160q, or skip it with --ignore %.80q",
+			field+"="+c.Text, c.Text)
+		if r.options.Records { // A server's caller can pass no flags.
+			advice = "Rename or remove it"
+		}
+
 		return ingest.Coded(CodeNearColumn, c.Errorf("the Brain takes no column %.80q; the closest "+
-			"match is %q. Use it with --column %.160q, or skip it with --ignore %.80q%s", c.Text, field,
-			field+"="+c.Text, c.Text, also), "name", c.Text, "field", field)
+			"match is %q. %s%s", c.Text, field, advice, also), "name", c.Text, "field", field)
 	}
 	if o := r.options.Original; o != "" && r.original < 0 {
 		return ingest.Coded(CodeUnknownColumn, r.table.Columns[0].Errorf("there is no column %.80q with "+
@@ -310,10 +316,16 @@ func (r *reader) missing() error {
 			name, field = strings.Join(keys, ", "), "FIELD"
 			what = "with numbers, or one of several such columns"
 		}
+
 		all := ingest.List(r.columnNames())
-		return ingest.Coded(CodeMissingColumn, r.table.Columns[0].Errorf("there is no column %s, %s; "+
-			"the columns are %s. Choose one with --column %s=COLUMN, or add the name to the header",
-			name, what, all, field), "field", name, "columns", all)
+		advice := fmt.Sprintf("the columns are %s. Choose one with --column %s=COLUMN, or add the "+
+			"name to the header", all, field)
+		if r.options.Records {
+			advice = "the rows have only " + all + ". Add it to each row"
+		}
+
+		return ingest.Coded(CodeMissingColumn, r.table.Columns[0].Errorf("there is no column %s, %s; %s",
+			name, what, advice), "field", name, "columns", all)
 	}
 	return nil
 }

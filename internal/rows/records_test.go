@@ -45,6 +45,23 @@ func TestRecordsFollowTheOptions(t *testing.T) {
 	}
 }
 
+// TestAdviceForRecords checks that a server's caller, who has neither flags nor a header, gets
+// advice that it can follow.
+func TestAdviceForRecords(t *testing.T) {
+	m, texts := shipped(t, "medical")
+
+	for text, want := range map[string]string{
+		`{"age":67}`:               `; the rows have only "age". Add it to each row`,
+		`{"exma":"heart","age":1}`: `the closest match is "exam". Rename or remove it`,
+		`{}`:                       "no row has a value",
+	} {
+		_, err := rows.Read([]byte(text), m, texts, rows.Options{Records: true})
+		if err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("%s: got %v, want an error that ends with %q", text, err, want)
+		}
+	}
+}
+
 // TestRecordsAreBounded has objects whose members would exceed the limits as columns.
 func TestRecordsAreBounded(t *testing.T) {
 	m, texts := clinic()

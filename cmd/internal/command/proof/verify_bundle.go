@@ -99,7 +99,7 @@ func errorLines(v *client.Verification) (text string) {
 		text += "  error     the raw output " + display.Plain(name) + " is within " +
 			display.Bound(v.Errors[name]) + " of the exact formula, with the Brain's own error\n"
 	}
-	text += "            that is in the Brain's internal scale; ask stated it in the answer's units\n"
+	text += "            that is in the Brain's internal scale; the answer stated it in its own units\n"
 	text += "            a label that this error could change stays open, despite the proof\n"
 
 	if v.Sampled {
