@@ -1,6 +1,11 @@
 package lattigo
 
-import "context"
+import (
+	"context"
+	"sync"
+
+	"github.com/tuneinsight/lattigo/v5/ring"
+)
 
 // Guarded runs f as every exported entry of this package runs.
 func Guarded(f func()) (err error) {
@@ -22,3 +27,20 @@ func SparseSecret(s *SecretKey, seed [32]byte) (*SecretKey, error) {
 
 // Coeffs returns the coefficients of a secret.
 func Coeffs(s *SecretKey) []int8 { return s.coeffs }
+
+// CopiesDuring calls f, and returns the limbs into which it copied the key or its sparse secret.
+func CopiesDuring(s *SecretKey, f func()) [][]uint64 {
+	var (
+		mu    sync.Mutex
+		limbs [][]uint64
+	)
+	s.onCopy = func(p ring.Poly) {
+		mu.Lock()
+		defer mu.Unlock()
+		limbs = append(limbs, p.Coeffs...)
+	}
+	defer func() { s.onCopy = nil }()
+
+	f()
+	return limbs
+}

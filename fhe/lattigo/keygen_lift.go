@@ -46,7 +46,7 @@ func (m *keyMaker) sparseSecret() (*SecretKey, error) {
 			coeffs[k] |= sign & -int8(subtle.ConstantTimeEq(places[i], int32(k)))
 		}
 	}
-	return &SecretKey{keyTables: m.secret.keyTables, coeffs: coeffs}, nil
+	return &SecretKey{keyTables: m.secret.keyTables, coeffs: coeffs, onCopy: m.secret.onCopy}, nil
 }
 
 // makeLift makes the key of [fhe.LiftDownElement] or [fhe.LiftUpElement].
