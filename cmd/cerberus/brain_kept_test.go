@@ -54,7 +54,10 @@ func (r *restoreRig) tells(code int, line, pattern string) string {
 func (r *restoreRig) serveMood() func(want string) {
 	cmd := exec.CommandContext(r.t.Context(), "cerberus", "serve", "mood", "--json", "--listen",
 		"127.0.0.1:0", "--home", r.home, "--node", r.nodes[0].URL)
-	cmd.Env, cmd.Stderr = append(os.Environ(), "CERBERUS_API_KEY=key"), r.t.Output()
+	cmd.Env = append(os.Environ(), "CERBERUS_API_KEY=key")
+
+	var log strings.Builder
+	cmd.Stderr = io.MultiWriter(&log, r.t.Output())
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -62,7 +65,12 @@ func (r *restoreRig) serveMood() func(want string) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.t.Cleanup(func() { _ = cmd.Wait() }) // The end of the test kills it.
+	r.t.Cleanup(func() {
+		_ = cmd.Wait() // The end of the test kills it.
+		if strings.Contains(log.String(), "--garbled") {
+			r.t.Error("the server of a public Brain has logged advice for sealed ones")
+		}
+	})
 
 	var at struct {
 		URL string `json:"url"`

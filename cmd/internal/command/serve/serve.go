@@ -24,6 +24,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/tlsfiles"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
 const serveLong = `Serve scores the rows that your programs send over HTTP, gRPC or MLflow's
@@ -168,8 +169,7 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	case gw.OnlyGarbles():
 		c.Log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", env.Node)
 	default:
-		c.Log.Info("opening the models and preparing any keys that they need; "+gateway.AutoAdvice,
-			"node", env.Node)
+		c.Log.Info("opening the models and preparing any keys that they need", "node", env.Node)
 	}
 
 	waiting := *env
@@ -187,6 +187,12 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 		if err != nil {
 			return err
 		}
+
+		sealed := slices.ContainsFunc(described.GetModels(), (*scorev1.Model).GetSealed)
+		if sealed && !gw.OnlyGarbles() && !env.Quiet {
+			c.Log.Info(gateway.AutoAdvice)
+		}
+
 		at.GarbledBytes = s.GarbledBytes()
 		return printScoreEndpoint(env, at, described)
 	}
