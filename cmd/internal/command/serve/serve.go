@@ -164,12 +164,8 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 		return err
 	}
 
-	switch {
-	case env.Quiet:
-	case gw.OnlyGarbles():
-		c.Log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", env.Node)
-	default:
-		c.Log.Info("opening the models and preparing any keys that they need", "node", env.Node)
+	if !env.Quiet {
+		logOpening(c.Log, gw.Gateway, env.Node)
 	}
 
 	waiting := *env
@@ -203,6 +199,16 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	})
 	defer stop()
 	return s.Serve(work, l, monitor, ctx.Done())
+}
+
+// logOpening announces the opening of the models, which takes a while if they need keys.
+func logOpening(log *slog.Logger, gw *gateway.Gateway, node string) {
+	if gw.OnlyGarbles() {
+		log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", node)
+		return
+	}
+
+	log.Info("opening the models and preparing any keys that they need", "node", node)
 }
 
 func newLog(env *cli.Env) *slog.Logger {
