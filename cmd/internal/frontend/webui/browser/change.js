@@ -43,6 +43,8 @@ export function changing(world) {
       await page.goto(links(at)[1])
       await settled(page)
       await page.goto(`${at.url}/#/ask?brain=sentiment`)
+      // The home view has a question form too. A stop while the next view loads would remove the button.
+      await page.locator('.home').waitFor({ state: 'detached' })
       await page.fill('textarea', 'a secret')
       const { key } = JSON.parse(await page.evaluate(() => localStorage.getItem('browser') ?? ''))
       stopping = true
