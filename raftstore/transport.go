@@ -207,6 +207,10 @@ func (t *transport) receive() {
 	}
 }
 
+// handle passes a request to the library, and returns the library's answer to the sender.
+//
+// If the run ends first, the request gets no answer, and its connection is closed with the run. An
+// answer would let the connection's goroutine read on while the library still reads a snapshot.
 func (t *transport) handle(rpc raft.RPC) {
 	if err := checkRequest(&rpc); err != nil {
 		t.node.cfg.Log.Warn("rejected a member's request", "error", err)
@@ -225,7 +229,6 @@ func (t *transport) handle(rpc raft.RPC) {
 	select {
 	case t.requests <- inner:
 	case <-t.ended:
-		rpc.Respond(nil, raft.ErrRaftShutdown)
 		return
 	}
 	select {
@@ -246,7 +249,6 @@ func (t *transport) handle(rpc raft.RPC) {
 		}
 		rpc.RespChan <- answer
 	case <-t.ended:
-		rpc.Respond(nil, raft.ErrRaftShutdown)
 	}
 }
 
