@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// An answer would make the connection's goroutine read the rest of the snapshot as the next request,
-// while the library may still be reading it.
+// An answer would make the connection's goroutine read the rest of the snapshot as the next
+// request, while the library may still be reading it.
 func TestSnapshotIsNotAnsweredAfterTheRunEnds(t *testing.T) {
 	node := openNode(t, testConfig(t, t.TempDir()))
 	members := raft.Configuration{Servers: []raft.Server{
