@@ -103,7 +103,8 @@ func brains(tb testing.TB) *testBrains {
 
 const (
 	// startWait bounds a child's start on a loaded machine.
-	startWait = 2 * time.Minute
+	// Under the race detector, a shipped Brain can take over half a minute to register.
+	startWait = 5 * time.Minute
 	// stopWait is how long it may take to end in order.
 	stopWait = 30 * time.Second
 )
