@@ -321,7 +321,7 @@ func (r *reader) missing() error {
 		advice := fmt.Sprintf("the columns are %s. Choose one with --column %s=COLUMN, or add the "+
 			"name to the header", all, field)
 		if r.options.Records {
-			advice = "the rows have only " + all + ". Add it to each row"
+			advice = r.adviceForRecords(f.Name)
 		}
 
 		return ingest.Coded(CodeMissingColumn, r.table.Columns[0].Errorf("there is no column %s, %s; %s",

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -175,6 +176,19 @@ func (r *reader) inputOf(name string) (place, bool) {
 
 	to, known := r.names.find(name)
 	return to, known && to != (place{}) && !r.assigned(to) && !r.ignores(name)
+}
+
+// adviceForRecords tells a server's caller how to supply a field that no column feeds.
+func (r *reader) adviceForRecords(field string) string {
+	for row := range r.table.Rows {
+		for _, path := range r.omitted[row].unknown {
+			if to, ok := r.names.find(lastKey(path)); ok && to.field == field {
+				return fmt.Sprintf("%.80q is inside an object, so move it to the top level of its row", path)
+			}
+		}
+	}
+
+	return "add it to each row. The rows have only " + ingest.List(r.columnNames())
 }
 
 func isBlank(c ingest.Cell) bool { return !hasValue(c) && c.Kind == ingest.CellPlain }

@@ -51,9 +51,12 @@ func TestAdviceForRecords(t *testing.T) {
 	m, texts := shipped(t, "medical")
 
 	for text, want := range map[string]string{
-		`{"age":67}`:               `; the rows have only "age". Add it to each row`,
+		`{"age":67}`:               `; add it to each row. The rows have only "age"`,
 		`{"exma":"heart","age":1}`: `the closest match is "exam". Rename or remove it`,
 		`{}`:                       "no row has a value",
+
+		`{"age":67} {"visit":{"age":1,"Exam":"heart"}}`: `; "visit.Exam" is inside an object, so ` +
+			`move it to the top level of its row`,
 	} {
 		_, err := rows.Read([]byte(text), m, texts, rows.Options{Records: true})
 		if err == nil || !strings.HasSuffix(err.Error(), want) {

@@ -73,7 +73,7 @@ func (r *reader) findSpare() {
 
 // resembled returns the input in whose name a path ends, or else the one that it resembles, or "".
 func (r *reader) resembled(name string) string {
-	if to, ok := r.names.find(name[strings.LastIndexByte(name, '.')+1:]); ok {
+	if to, ok := r.names.find(lastKey(name)); ok {
 		return to.String()
 	}
 
@@ -82,6 +82,9 @@ func (r *reader) resembled(name string) string {
 	}
 	return r.inputs.nearest(name)
 }
+
+// lastKey returns the end of a path, such as "age" for "patient.age".
+func lastKey(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
 
 // isReported reports whether an unused value under a name can get a notice.
 func (r *reader) isReported(name string) bool { return !IsIdentifier(name) && !r.ignores(name) }
