@@ -1,7 +1,9 @@
 package client
 
 import (
+	"fmt"
 	"hash/maphash"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
@@ -30,11 +32,17 @@ func (b *Brain) keepParsed(request []byte, parsed *hostcall.Request) *parsedRequ
 	}
 }
 
-// parseRow is [Brain.parse] for the request of a row.
+// parseRow is [Brain.parse] for the request of a row. An invalid row gets no result that could
+// carry its notices, so its error has them: they can name the misspelt key of a missing input.
 func (b *Brain) parseRow(row Row) (*hostcall.Request, abi.Args, error) {
 	p := row.parsed
 	if p != nil && p.manifest == b.manifest && p.hash == maphash.Bytes(p.seed, row.Request) {
 		return b.checkParsed(p.request)
 	}
-	return b.parse(row.Request)
+
+	request, args, err := b.parse(row.Request)
+	if err != nil && len(row.Notices) > 0 {
+		err = fmt.Errorf("%w; %s", err, strings.Join(row.Notices, "; "))
+	}
+	return request, args, err
 }

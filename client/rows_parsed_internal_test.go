@@ -56,6 +56,20 @@ func TestEditedRowIsParsedAgain(t *testing.T) {
 	}
 }
 
+func TestInvalidRowNamesItsUnusedValues(t *testing.T) {
+	b, _ := streamedRows(t, "x\n0.25\n")
+
+	table, err := b.ReadRows(strings.NewReader(`[{"x":0.25},{"y":0.5}]`), RowOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	err = table.List[1].Err
+	if !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), `is missing; not used: "y"`) {
+		t.Errorf("got %v, want an error that names both keys", err)
+	}
+}
+
 func TestParsedRowKeepsToItsRanges(t *testing.T) {
 	b, list := streamedRows(t, "x\n7\n")
 	if _, _, err := b.parseRow(list[0]); !errors.As(err, new(*about.RangeError)) {
