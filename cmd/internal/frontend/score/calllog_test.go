@@ -82,3 +82,15 @@ func TestEveryCallHasAnID(t *testing.T) {
 		t.Errorf("a call with a wrong key has the id %q, and the log is %s", stranger, lines)
 	}
 }
+
+func TestLogNamesTheCodeOfInvalidRows(t *testing.T) {
+	t.Parallel()
+	r := newRigFor(t, client.GarbledNever)
+
+	r.want(200, `"code":"input"`, scorePath, `{"rows":[{"x":"0,5"}]}`)
+	r.drain()
+
+	if log := r.otherLog(); !strings.Contains(log, "code=invalid_argument detail=input") {
+		t.Errorf("the log is %s", log)
+	}
+}

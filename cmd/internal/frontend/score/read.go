@@ -118,6 +118,10 @@ func readTable(
 
 // objectsOf returns a JSON object for each row of a request.
 func objectsOf(req *scorev1.ScoreRequest) ([]json.RawMessage, error) {
+	if len(req.GetRows()) == 0 {
+		return nil, invalidf(`a call needs 1 to %d rows, as in {"rows": [{"COLUMN": 1.5}]}`,
+			gateway.BatchRowsMax)
+	}
 	if err := checkCount(len(req.GetRows())); err != nil {
 		return nil, err
 	}

@@ -185,3 +185,23 @@ func testNoticesOfRetries(t *testing.T, r *rig) {
 		}
 	}
 }
+
+// TestRefusedRowsHaveNotices has rows whose notices are the only hint at their caller's mistake.
+func TestRefusedRowsHaveNotices(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+
+	invalid := r.call(t.Context(), `{"rows":[{"x":0.5},{"y":0.5}]}`, "")[1]
+	if isAnswer(invalid) || !strings.Contains(strings.Join(invalid.GetNotices(), ""), `not used: "y"`) {
+		t.Errorf("got %v, want an error and a notice", invalid)
+	}
+
+	// The model refuses this row.
+	reply := r.want(200, `"refused"`, scorePath, `{"Model":"a","rows":[{"x":77}]}`)
+	if !strings.Contains(reply, "beside the rows") {
+		t.Errorf("%s lacks the notice", reply)
+	}
+
+	r.want(400, "not used", "/invocations", `{"inputs":[{"x":0.5},{"y":0.5}]}`)
+	r.want(400, `as in {\"rows\": [{`, scorePath, `{"x":0.5}`)
+}

@@ -101,7 +101,8 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 	defer func() {
 		outcome := err
 		if err == nil && valid == nil {
-			outcome = invalidf("all rows are invalid")
+			code := results[0].GetError().GetCode()
+			outcome = withCode(code, errorf(connect.CodeInvalidArgument, "all rows are invalid"))
 		}
 		s.metrics.observe(c.model, s.config.Now().Sub(began), outcome)
 		recordOutcome(ctx, c.model, len(rows), outcome)
@@ -154,10 +155,11 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 
 	for k, i := range valid {
 		results[i] = answers[k]
-		if isAnswer(results[i]) {
-			results[i].Notices = slices.Concat(notices[i], results[i].GetNotices())
-		}
 	}
+	for i, result := range results {
+		result.Notices = slices.Concat(notices[i], result.GetNotices())
+	}
+
 	setProtocols(c.header, results)
 	if replayed {
 		c.header.Set(replayedHeader, "true")
