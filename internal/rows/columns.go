@@ -210,12 +210,7 @@ func (r *reader) checkColumns() error {
 			also += ". The columns are " + ingest.List(r.columnNames())
 		}
 
-		advice := fmt.Sprintf("Use it with --column %.160q, or skip it with --ignore %.80q",
-			field+"="+c.Text, c.Text)
-		if r.options.Records { // A server's caller can pass no flags.
-			advice = "Rename or remove it"
-		}
-
+		advice := r.adviceForNearMiss(c.Text, field)
 		return ingest.Coded(CodeNearColumn, c.Errorf("the Brain takes no column %.80q; the closest "+
 			"match is %q. %s%s", c.Text, field, advice, also), "name", c.Text, "field", field)
 	}
@@ -224,6 +219,27 @@ func (r *reader) checkColumns() error {
 			"the other model's predictions", o), "name", o, "columns", ingest.List(r.columnNames()))
 	}
 	return r.missing()
+}
+
+// adviceForNearMiss says what to do with a column whose name resembles that of an input.
+func (r *reader) adviceForNearMiss(column, input string) string {
+	// Without the column, a required input would still be missing.
+	f, isField := r.manifest.Field(input)
+	required := isField && !f.Optional
+
+	// A server's caller can pass no flags.
+	switch {
+	case r.options.Records && required:
+		return "Rename it"
+	case r.options.Records:
+		return "Rename or remove it"
+	}
+
+	advice := fmt.Sprintf("Use it with --column %.160q", input+"="+column)
+	if !required {
+		advice += fmt.Sprintf(", or skip it with --ignore %.80q", column)
+	}
+	return advice
 }
 
 // keptNames returns a distinct name for each kept column.

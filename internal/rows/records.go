@@ -1,7 +1,6 @@
 package rows
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -178,13 +177,21 @@ func (r *reader) inputOf(name string) (place, bool) {
 	return to, known && to != (place{}) && !r.assigned(to) && !r.ignores(name)
 }
 
-// adviceForRecords tells a server's caller how to supply a field that no column feeds.
+// adviceForRecords tells a server's caller how to supply a field that no column feeds. If a row has
+// it inside another object, the advice names all inputs that this row hides in such a way.
 func (r *reader) adviceForRecords(field string) string {
 	for row := range r.table.Rows {
+		var nested []string
+		hasField := false
 		for _, path := range r.omitted[row].unknown {
-			if to, ok := r.names.find(lastKey(path)); ok && to.field == field {
-				return fmt.Sprintf("%.80q is inside an object, so move it to the top level of its row", path)
+			if to, ok := r.names.find(lastKey(path)); ok {
+				nested = appendName(nested, path)
+				hasField = hasField || to.field == field
 			}
+		}
+
+		if hasField {
+			return "inputs belong at the top level of a row, so move " + listNames(nested) + " there"
 		}
 	}
 

@@ -52,11 +52,12 @@ func TestAdviceForRecords(t *testing.T) {
 
 	for text, want := range map[string]string{
 		`{"age":67}`:               `; add it to each row. The rows have only "age"`,
-		`{"exma":"heart","age":1}`: `the closest match is "exam". Rename or remove it`,
+		`{"exma":"heart","age":1}`: `the closest match is "exam". Rename it`,
+		`{"exam":"heart","aeg":1}`: `the closest match is "age". Rename or remove it`,
 		`{}`:                       "no row has a value",
 
-		`{"age":67} {"visit":{"age":1,"Exam":"heart"}}`: `; "visit.Exam" is inside an object, so ` +
-			`move it to the top level of its row`,
+		`{"age":67} {"visit":{"Exam":"heart","room":1,"sex":0}}`: `; inputs belong at the top level ` +
+			`of a row, so move "visit.Exam", "visit.sex" there`,
 	} {
 		_, err := rows.Read([]byte(text), m, texts, rows.Options{Records: true})
 		if err == nil || !strings.HasSuffix(err.Error(), want) {

@@ -19,6 +19,7 @@ ADVICE = {
     ),
     r"Choose one with --column .*=COLUMN, or add the name to the header": "Rename or add a column",
     r"Use it with --column .*, or skip it with --ignore \"(\\.|[^\"\\])*\"": "Rename or drop it",
+    r"Use it with --column \"(\\.|[^\"\\])*\"": "Rename it",
     r"(field \".*\" has \d+ bytes, more than) (\d+)": r"\1 this Brain's limit of \2",
 }
 

@@ -162,6 +162,7 @@ class CallTest(Case):
         for name, row, advice in [
             ("medical", {"exam": "heart", "age": "50,000"}, "pass a number instead of a text"),
             ("medical", {"exam": "heart", "agee": 50}, "Rename or drop it"),
+            ("medical", {"exma": "heart", "age": 50}, "Rename it"),
             ("medical", {"age": 50}, "Rename or add a column"),
             ("sentiment", {"text": "a " * 20000}, "more than this Brain's limit of"),
             ("sentimant", {"text": JOY}, '"sentimant" (did you mean "sentiment"?)'),
