@@ -42,7 +42,10 @@ func (s *Server) logCall(route string, r *recorder, latency time.Duration) {
 		fields = append(fields, "detail", detail)
 	}
 	if r.model != nil {
-		fields = append(fields, "model", r.model.Name, "module", r.model.Module, "rows", r.rows)
+		fields = append(fields, "model", r.model.Name, "module", r.model.Module)
+	}
+	if r.rows > 0 {
+		fields = append(fields, "rows", r.rows)
 	}
 	if r.Header().Get(replayedHeader) != "" {
 		fields = append(fields, "replayed", true)

@@ -83,14 +83,22 @@ func TestEveryCallHasAnID(t *testing.T) {
 	}
 }
 
-func TestLogNamesTheCodeOfInvalidRows(t *testing.T) {
+func TestLogOfInvalidCalls(t *testing.T) {
 	t.Parallel()
 	r := newRigFor(t, client.GarbledNever)
+	failed := " code=invalid_argument detail=input model=risk module=" + r.models[0].Module
 
-	r.want(200, `"code":"input"`, scorePath, `{"rows":[{"x":"0,5"}]}`)
+	// A call without the column x fails before its rows are counted.
+	wants := []string{
+		r.postForID(scorePath, `{"rows":[{"x":"0,5"}]}`, "key") + " route=score" + failed + " rows=1 ",
+		r.postForID(scorePath, `{"rows":[{"y":1}]}`, "key") + " route=score" + failed + " milliseconds=",
+		r.postForID("/invocations", `{"inputs":{"x":[1,"0,5"]}}`, "key") + " route=invocations" + failed,
+	}
 	r.drain()
 
-	if log := r.otherLog(); !strings.Contains(log, "code=invalid_argument detail=input") {
-		t.Errorf("the log is %s", log)
+	for _, want := range wants {
+		if log := r.log.String(); !strings.Contains(log, want) {
+			t.Errorf("the log lacks %q: %s", want, log)
+		}
 	}
 }

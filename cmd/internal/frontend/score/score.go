@@ -64,6 +64,8 @@ func (s *Server) Score(
 	return &scorev1.ScoreResponse{Results: results}, nil
 }
 
+func isInvalid(r client.Row) bool { return r.Err != nil }
+
 func isAnswer(r *scorev1.Result) bool { return r.GetError() == nil }
 
 func isRetryable(r *scorev1.Result) bool { return r.GetError().GetRetryable() }
@@ -100,9 +102,9 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 	var valid []int
 	defer func() {
 		outcome := err
-		if err == nil && valid == nil {
-			code := results[0].GetError().GetCode()
-			outcome = withCode(code, errorf(connect.CodeInvalidArgument, "all rows are invalid"))
+		if len(valid) < len(rows) && (c.strict || err == nil && valid == nil) {
+			code := codeOf(rows[slices.IndexFunc(rows, isInvalid)].Err)
+			outcome = withCode(code, errorf(connect.CodeInvalidArgument, "the rows are invalid"))
 		}
 		s.metrics.observe(c.model, s.config.Now().Sub(began), outcome)
 		recordOutcome(ctx, c.model, len(rows), outcome)
@@ -127,7 +129,7 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 	}
 	s.metrics.invalidRows.WithLabelValues(c.model.Name).Add(float64(len(rows) - len(valid)))
 	if c.strict && len(valid) < len(rows) {
-		i := slices.IndexFunc(rows, func(r client.Row) bool { return r.Err != nil })
+		i := slices.IndexFunc(rows, isInvalid)
 		return results, errRow(i, results[i])
 	}
 
