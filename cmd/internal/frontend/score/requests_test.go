@@ -192,7 +192,8 @@ func TestRefusedRowsHaveNotices(t *testing.T) {
 	r := newRig(t)
 
 	invalid := r.call(t.Context(), `{"rows":[{"x":0.5},{"y":0.5}]}`, "")[1]
-	if isAnswer(invalid) || !strings.Contains(strings.Join(invalid.GetNotices(), ""), `not used: "y"`) {
+	notices := strings.Join(invalid.GetNotices(), "; ")
+	if isAnswer(invalid) || !strings.Contains(notices, `not used: "y"`) {
 		t.Errorf("got %v, want an error and a notice", invalid)
 	}
 
