@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,7 +35,9 @@ import (
 //	probe URL [ERROR]      print its reply to a probe; see [cmdProbe]
 //	redis FILE             start Redis with a copy of a dump; $REDIS is then its URL
 //	sum TOTAL PATH…        check the sum of amounts in the last output
+//	within EXACT PATH ERR  check a number of the last output against its stated error
 //	[before:YYYY-MM-DD]    a condition for checks of data that the cluster expires on that day
+//	[toolchain:VERSION]    a condition for checks of digests, which depend on the version of Go
 //
 // $NEXT_WEEK is a date in the future, for the end of a new study.
 func TestReleased(t *testing.T) {
@@ -55,6 +58,7 @@ func TestReleased(t *testing.T) {
 	commands["call"] = cmdCall
 	commands["probe"] = cmdProbe
 	commands["redis"] = cmdRedis
+	commands["within"] = cmdWithin
 	toolchain := toolchainEnv(t)
 	hostname, err := os.Hostname()
 	if err != nil {
@@ -84,6 +88,11 @@ func TestReleased(t *testing.T) {
 }
 
 func releasedCondition(name string) (bool, error) {
+	// `go test` puts its own go command first in PATH, so that one builds the Brains.
+	if version, ok := strings.CutPrefix(name, "toolchain:"); ok {
+		return runtime.Version() == version, nil
+	}
+
 	day, ok := strings.CutPrefix(name, "before:")
 	if !ok {
 		return slowCondition(name)
@@ -110,6 +119,27 @@ func cmdSum(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	if sum.Cmp(parse(args[0])) != 0 {
 		ts.Fatalf("the sum is %s, want %s", sum.FloatString(6), args[0])
+	}
+}
+
+// cmdWithin checks that the number at a path of the last output differs from an exact value by at
+// most the number at another path.
+func cmdWithin(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 3 {
+		ts.Fatalf("usage: within EXACT PATH ERR")
+	}
+
+	parse := func(value any) float64 {
+		number, err := strconv.ParseFloat(fmt.Sprint(value), 64)
+		ts.Check(err)
+		return number
+	}
+	exact := parse(args[0])
+	got := parse(find(ts, args[1]))
+	stated := parse(find(ts, args[2]))
+
+	if math.Abs(got-exact) > stated {
+		ts.Fatalf("%s is %v, want %v within the stated error of %v", args[1], got, exact, stated)
 	}
 }
 

@@ -71,6 +71,11 @@ func releases() []release {
 			sealed:      []string{"risk", "@tables/long.csv", "--row", "1", "--max-price", "0.01"},
 			sealedLabel: "0",
 		},
+		{
+			commit: "ebe8f1d", reader: "homes/buyer", vendor: true,
+			bundle: "proofs/served.bundle",
+			sealed: []string{"matcher", "x=0.4,0.5,-0.2,0.1"}, sealedLabel: "ash",
+		},
 	}
 }
 
