@@ -50,6 +50,8 @@ func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 		switch {
 		case failed == nil:
 			req, err = schema.Parse(loose)
+		case errors.Is(failed, abi.ErrRequest):
+			err = failed
 		case err != nil && invalid && e.Code == rows.CodeDuplicateColumn:
 			problem := fmt.Sprintf("is given twice, as %.80q and %.80q; remove one", e.Values["other"],
 				e.Values["name"])

@@ -18,7 +18,12 @@ const (
 	ArrayInfinite
 	ArrayNested
 	ArrayShortened
+	ArrayBoolean
 )
+
+// NotBoolean follows the name of an input that is given a Boolean in place of a number.
+const NotBoolean = "must be a number, not true or false: write its value, or check that the " +
+	"right column or key is used"
 
 // An ArrayError reports the first element of an array that is not a finite number.
 type ArrayError struct {
@@ -38,6 +43,7 @@ func (e *ArrayError) For(name string) string {
 		ArrayNested:    "is an array, not a number: flatten the outer array",
 		ArrayShortened: `is "...", so the array was shortened when it was printed, as NumPy does: ` +
 			"write it again after converting it with tolist()",
+		ArrayBoolean: NotBoolean,
 	}[e.Fault]
 	return fmt.Sprintf("%s[%d] %s", name, e.Index, problem)
 }
@@ -50,7 +56,12 @@ var pythonNumber = regexp.MustCompile(`^(?:np\.(?:float|u?int)\d+|Decimal)\((.*)
 //
 // The decimal separator is always a point. A text with decimal commas has white space inside one of
 // its elements, or too many of them.
-func Array(text string) ([]float64, *ArrayError) {
+func Array(text string) ([]float64, *ArrayError) { return readArray(text, false) }
+
+// Flags is like [Array], and also reads Booleans, as 1 and 0.
+func Flags(text string) ([]float64, *ArrayError) { return readArray(text, true) }
+
+func readArray(text string, booleans bool) ([]float64, *ArrayError) {
 	text = unbracketed(strings.TrimSpace(narrow(strings.ReplaceAll(text, "'", `"`))))
 
 	elements := strings.Fields(text)
@@ -63,6 +74,9 @@ func Array(text string) ([]float64, *ArrayError) {
 		element = bareElement(element)
 
 		v, ok := elementValue(element)
+		if !ok && booleans {
+			v, ok = Truth(element)
+		}
 		if !ok {
 			return nil, &ArrayError{Index: i, Fault: faultOf(element)}
 		}
@@ -102,7 +116,7 @@ func bareElement(text string) string {
 func elementValue(text string) (float64, bool) {
 	// ParseFloat alone would also accept NaN, hexadecimal digits and underscores.
 	if strings.Trim(text, "+-.0123456789eE") != "" {
-		return Truth(text)
+		return 0, false
 	}
 	v, err := strconv.ParseFloat(text, 64)
 	return v, err == nil
@@ -111,7 +125,10 @@ func elementValue(text string) (float64, bool) {
 // faultOf returns the reason why an element has no value.
 func faultOf(element string) ArrayFault {
 	v, _ := strconv.ParseFloat(element, 64)
+	_, boolean := Truth(element)
 	switch {
+	case boolean:
+		return ArrayBoolean
 	case strings.HasPrefix(element, "..."):
 		return ArrayShortened
 	case strings.IndexAny(element, "[{(") == 0:

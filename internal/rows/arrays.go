@@ -153,7 +153,12 @@ func (r *reader) checkNumbering(f abi.Field, numbers []int, columns map[int]int)
 
 // array reads a cell that holds a whole array.
 func (r *reader) array(f abi.Field, c ingest.Cell) ([]float64, error) {
-	elements, fault := ingest.Array(c.Shown())
+	read := ingest.Array
+	if r.takesBooleans(f.Name) {
+		read = ingest.Flags
+	}
+
+	elements, fault := read(c.Shown())
 	if fault != nil {
 		return nil, arrayError(c, f.Name, fault.For(f.Name))
 	}

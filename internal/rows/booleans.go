@@ -1,9 +1,12 @@
 package rows
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -25,6 +28,43 @@ func (r *reader) boolean(f *feed, c ingest.Cell) (value, error) {
 		return value{}, nil
 	}
 	return value{}, notAChoice(c, f.Name, []string{"true", "false", "yes", "no", "1", "0"})
+}
+
+// takesBooleans reports whether a field of numbers reads true as 1 and false as 0. A number or an
+// array does not if it has a range that reaches beyond those two.
+//
+// The keys of a field always do. They are the columns of imported models, where the range of a
+// one-hot column may have room for outliers, such as 0 to 2.
+func (r *reader) takesBooleans(field string) bool {
+	if f, _ := r.manifest.Field(field); r.texts == nil || f.Type == abi.FieldNumbers {
+		return true
+	}
+
+	for _, text := range r.texts.Languages {
+		low, high := text.Inputs[field].Min, text.Inputs[field].Max
+		if low == nil && high == nil {
+			continue
+		}
+		if low == nil || high == nil || *low < 0 || *high > 1 {
+			return false
+		}
+	}
+	return true
+}
+
+// booleanRefusal returns the error of a single request, if err refuses a cell for being a Boolean.
+// Otherwise it returns nil.
+func booleanRefusal(err error) error {
+	e, ok := errors.AsType[*ingest.InputError](err)
+	if !ok {
+		return nil
+	}
+
+	input, ok := strings.CutSuffix(e.Text, " "+ingest.NotBoolean)
+	if !ok {
+		return nil
+	}
+	return &hostcall.RequestError{Field: input, Problem: ingest.NotBoolean}
 }
 
 // booleanOf reads a Boolean as people, spreadsheets and databases write it. pandas writes 1.0 and

@@ -262,7 +262,7 @@ func (r *reader) numberFor(to place, c ingest.Cell) (value, error) {
 	if err == nil {
 		return value{kind: kindNumber, number: n}, nil
 	}
-	return r.numberInWords(name, c, err)
+	return r.numberInWords(to, c, err)
 }
 
 // percentage returns the text of a percentage's number: without the sign if that is the input's
@@ -284,7 +284,8 @@ func (r *reader) percentage(to place, c ingest.Cell) string {
 }
 
 // numberInWords reads a cell that is no number, for the given reason, but may stand for one.
-func (r *reader) numberInWords(name string, c ingest.Cell, reason error) (value, error) {
+func (r *reader) numberInWords(to place, c ingest.Cell, reason error) (value, error) {
+	name := to.String()
 	if sign, ok := ingest.Infinity(c.Text); ok {
 		return r.infinite(name, c, sign)
 	}
@@ -299,6 +300,10 @@ func (r *reader) numberInWords(name string, c ingest.Cell, reason error) (value,
 		return literal(code), nil
 	}
 	if v, ok := ingest.Truth(c.Text); ok {
+		if !r.takesBooleans(to.field) {
+			return value{}, ingest.Coded(ingest.CodeNumber, c.Errorf("%s %s", name, ingest.NotBoolean),
+				"field", name)
+		}
 		return value{kind: kindNumber, number: v}, nil
 	}
 	if choices := r.namedCodes(name); choices != nil {

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,7 +70,8 @@ var errNotOneObject = errors.New("the request is not one JSON object with distin
 // Loosen rewrites a JSON request in the form of the schema, reading its members as the cells of a
 // table: names and choices in any case or language, numbers in quotes, null for a value that is not
 // given. Members that it cannot read stay as they are, for the schema's check to report. If two
-// members name one input, the error has [CodeDuplicateColumn].
+// members name one input, the error has [CodeDuplicateColumn]. A Boolean in place of a number is a
+// *hostcall.RequestError.
 func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, error) {
 	text, err := ingest.Text(request)
 	if err != nil || len(request) > abi.RequestBytesMax ||
@@ -132,6 +134,8 @@ func (r *reader) looseDocument(cells []ingest.Cell) (document, error) {
 				continue
 			} else if err == nil {
 				v = read
+			} else if refusal := booleanRefusal(err); refusal != nil {
+				return nil, refusal
 			}
 		}
 		if first, twice := sources[to]; twice && known {
@@ -146,7 +150,7 @@ func (r *reader) looseDocument(cells []ingest.Cell) (document, error) {
 	for _, f := range r.manifest.Request {
 		array, err := r.joinElements(f.Name, cells)
 		if err != nil {
-			return nil, err
+			return nil, cmp.Or(booleanRefusal(err), err)
 		}
 		if array.given() {
 			d[f.Name] = array
