@@ -116,6 +116,10 @@ func requestProblem(err error) error {
 		}
 		return strconv.FormatFloat(*v, 'f', -1, 64)
 	}
+	if e.Range.Accepts(e.Value) { // A message about the limits would not explain the refusal.
+		reason := "is " + text(&e.Value) + " but must be a whole number"
+		return base.Explain(err, ProblemRequest, "field", e.Field, "reason", reason)
+	}
 	values := []string{
 		"field", e.Field, "value", text(&e.Value), "min", text(e.Range.Min), "max", text(e.Range.Max),
 		"unit", e.Unit, "limits", e.Range.Limits(),

@@ -128,7 +128,7 @@ func (d *findings) addText(m *abi.Manifest, in *noticedInput, r Request) {
 func (d *findings) addArray(f *abi.Field, in *noticedInput, r Request) {
 	if _, given := r.Number(f.Name, "0"); !given {
 		d.missing = append(d.missing, f.Name)
-	} else if name, v, found := in.firstOutside(*f, r.Number); found {
+	} else if name, v, found := in.firstElement(*f, r.Number, in.excludes); found {
 		d.notices = append(d.notices, in.outsideNotice(name, v))
 	}
 }

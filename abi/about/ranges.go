@@ -23,6 +23,14 @@ type Range struct {
 	Advisory bool `json:"advisory,omitempty"`
 	// Missing is a number that stands for a missing value, such as -99.9, and is always allowed.
 	Missing *float64 `json:"missing,omitempty"`
+	// Whole makes [Section.CheckNumbers] refuse a fraction between the limits, of which there must be
+	// one. The methods of Range look only at the limits.
+	Whole bool `json:"whole,omitempty"`
+}
+
+// refuses reports whether clients refuse a request with the number.
+func (r Range) refuses(v float64) bool {
+	return !r.Accepts(v) || r.Whole && v != math.Trunc(v) && !r.meansMissing(v)
 }
 
 // limited reports whether there is a limit.
@@ -58,7 +66,7 @@ func (r Range) Limits() string {
 func (r Range) equal(o Range) bool {
 	same := func(a, b *float64) bool { return a == b || a != nil && b != nil && *a == *b }
 	return same(r.Min, o.Min) && same(r.Max, o.Max) && same(r.Missing, o.Missing) &&
-		r.Advisory == o.Advisory && maps.Equal(r.OtherUnits, o.OtherUnits)
+		r.Advisory == o.Advisory && r.Whole == o.Whole && maps.Equal(r.OtherUnits, o.OtherUnits)
 }
 
 // clean makes a range fit to be shown and used, whoever wrote it.
@@ -75,7 +83,8 @@ func (r Range) clean() Range {
 // number writes a number as people do, without an exponent.
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// RangeError reports which number of a request is outside its range. It wraps [abi.ErrRequest].
+// RangeError reports which number of a request is outside its range, or has a fraction although it
+// must be whole. It wraps [abi.ErrRequest].
 type RangeError struct {
 	// Field is the field's name, with the key of a numbers field as "field.key" and the index of
 	// an array's element as "field[0]".
@@ -88,6 +97,11 @@ type RangeError struct {
 
 // Error implements error. If the number would be right in another unit, it says what to write.
 func (e *RangeError) Error() string {
+	if e.Range.Whole && e.Range.Accepts(e.Value) {
+		return fmt.Sprintf("%v: field %.130q is %s but must be a whole number", abi.ErrRequest, e.Field,
+			number(e.Value))
+	}
+
 	text := fmt.Sprintf("%v: field %.130q is %s but must be %s", abi.ErrRequest, e.Field,
 		number(e.Value), e.Range.Limits())
 	if e.Unit != "" {
@@ -107,7 +121,7 @@ func (e *RangeError) Error() string {
 func (e *RangeError) Converted() (unit string, v float64, ok bool) {
 	for _, unit := range slices.Sorted(maps.Keys(e.Range.OtherUnits)) {
 		v, err := strconv.ParseFloat(fmt.Sprintf("%.4g", e.Value*e.Range.OtherUnits[unit]), 64)
-		if err == nil && !math.IsInf(v, 0) && e.Range.Contains(v) {
+		if err == nil && !math.IsInf(v, 0) && e.Range.Contains(v) && !e.Range.refuses(v) {
 			return unit, v, true
 		}
 	}
@@ -129,7 +143,7 @@ func (s *Section) CheckNumbers(
 		if !in.limited() {
 			return nil
 		}
-		if v, ok := number(field, key); ok && !in.Accepts(v) {
+		if v, ok := number(field, key); ok && in.refuses(v) {
 			at := field
 			if key != "" {
 				at += "." + key
@@ -145,7 +159,7 @@ func (s *Section) CheckNumbers(
 			}
 		}
 		if in := known[f.Name]; f.Type == abi.FieldArray && !in.Advisory {
-			if name, v, found := in.firstOutside(f, number); found {
+			if name, v, found := in.firstElement(f, number, in.refuses); found {
 				return &RangeError{Field: name, Value: v, Unit: in.Unit, Range: in.Range}
 			}
 		}
@@ -160,16 +174,19 @@ func (s *Section) CheckNumbers(
 	return nil
 }
 
-// firstOutside returns the name and the value of an array's first element outside the range.
-func (r Range) firstOutside(
-	f abi.Field, number func(field, key string) (float64, bool),
+func (r Range) excludes(v float64) bool { return !r.Contains(v) }
+
+// firstElement returns the name and the value of an array's first element that has a fault. It
+// finds none if there are no limits.
+func (r Range) firstElement(
+	f abi.Field, number func(field, key string) (float64, bool), faulty func(float64) bool,
 ) (name string, v float64, found bool) {
 	if !r.limited() {
 		return "", 0, false
 	}
 
 	for i := range f.Length {
-		if v, given := number(f.Name, strconv.Itoa(i)); given && !r.Contains(v) {
+		if v, given := number(f.Name, strconv.Itoa(i)); given && faulty(v) {
 			return fmt.Sprintf("%s[%d]", f.Name, i), v, true
 		}
 	}

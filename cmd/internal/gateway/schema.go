@@ -112,6 +112,10 @@ func fieldSchema(f abi.Field, words about.Words) *Schema {
 // numberSchema limits a number only if clients refuse it outside its range.
 func numberSchema(name string, in about.Input) *Schema {
 	s := &Schema{Type: "number"}
+	if in.Whole {
+		s.Type = "integer"
+	}
+
 	var notes []string
 	if in.Unit != "" {
 		notes = append(notes, "In "+in.Unit+".")

@@ -52,6 +52,19 @@
 // An encrypted value can be combined with other encrypted values, constants and tables. A decrypted
 // one can be combined with constants and with the request's values.
 //
+// The build warns of each number or label that depends on no decrypted value, and clients say that
+// they have computed it alone.
+//
+// # Whole numbers
+//
+// Booleans, categories, comparisons, the results of Round, Floor and Ceil, and fields that
+// [Brain.Whole] declares are whole. So is what follows from them and from whole constants by sums,
+// products, powers, Min, Max, Abs, Clamp, [If], picks and lookups. Decrypt rounds such a value, so
+// a score that equals a limit gets a settled label. The build warns of other values that may equal
+// a limit.
+//
+// The numbers of a secret table are never taken to be whole. To declare that, call Round on them.
+//
 // # Cost and accuracy on the node
 //
 // Sums, indexing and products with constants are cheap and almost exact. A product of two encrypted

@@ -29,6 +29,26 @@ func (b *Brain) Array(name string, length int, low, high float64, unit string) V
 	})
 }
 
+// Whole declares that a number or an array, which is already declared, has only whole numbers.
+// Clients refuse a request with a fraction, and round what is decrypted of such fields: see
+// [Value.Decrypt].
+func (b *Brain) Whole(name string) {
+	field := b.field(name)
+	if field.Type != formula.NumberField && field.Type != formula.ArrayField {
+		formula.Fail(strconv.Quote(name) + " is not a number or an array; remove this line")
+	}
+	if !formula.IsWhole(field.Limits.Low) || !formula.IsWhole(field.Limits.High) {
+		formula.Fail("the range of " + strconv.Quote(name) + " is " + field.Limits.String() +
+			"; give it whole ends")
+	}
+
+	isFraction := func(v float64) bool { return !formula.IsWhole(v) }
+	if slices.ContainsFunc(field.Fallback, isFraction) {
+		formula.Fail("the default of " + strconv.Quote(name) + " has a fraction; make it whole")
+	}
+	field.Whole = true
+}
+
 // Boolean declares a field that is true or false. Its value is 1 or 0.
 func (b *Brain) Boolean(name string) Value {
 	return b.input(&formula.Field{

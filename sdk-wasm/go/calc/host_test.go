@@ -151,6 +151,7 @@ type planned struct {
 type vector struct {
 	Name   string    `json:"name"`
 	Bound  float64   `json:"bound"`
+	Unit   float64   `json:"unit"`
 	Errors []float64 `json:"errors"`
 }
 

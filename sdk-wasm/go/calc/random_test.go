@@ -186,3 +186,111 @@ func TestRandomFormulasStayWithinTheirError(t *testing.T) {
 		t.Error("too few formulas were planned, or their errors are overstated")
 	}
 }
+
+// wholeOperations returns operations that keep numbers whole, and last two that do not. c is whole.
+func wholeOperations() []operation {
+	type v = Value
+	type f = float64
+	return []operation{
+		{func(x, y v, _ f) v { return x.Add(y) }, func(x, y, _ f) f { return x + y }},
+		{func(x, y v, c f) v { return x.Mul(c).Sub(y) }, func(x, y, c f) f { return x*c - y }},
+		{func(x, y v, _ f) v { return x.Mul(y) }, func(x, y, _ f) f { return x * y }},
+		{func(x, _ v, c f) v { return x.Sub(c).Square() }, func(x, _, c f) f { return (x - c) * (x - c) }},
+		{func(x, y v, _ f) v { return x.Max(y) }, func(x, y, _ f) f { return max(x, y) }},
+		{func(x, y v, _ f) v { return x.Abs().Min(y) }, func(x, y, _ f) f { return min(math.Abs(x), y) }},
+		{func(x, _ v, c f) v { return x.Clamp(-c, c) }, func(x, _, c f) f { return min(max(x, -c), c) }},
+		{func(x, y v, _ f) v { return x.Div(4).Add(y) }, func(x, y, _ f) f { return x/4 + y }},
+		{func(x, _ v, c f) v { return x.Min(c - 0.5) }, func(x, _, c f) f { return min(x, c-0.5) }},
+	}
+}
+
+// newWholeFormula returns a formula of whole inputs, and reports whether its result must be whole.
+func newWholeFormula(random *rand.Rand) (r *randomFormula, whole bool) {
+	r = &randomFormula{secret: []float64{1, -1}, encrypted: 1 + random.IntN(4)}
+	for i := range r.ranges {
+		low := float64(random.IntN(6) - 4)
+		r.ranges[i] = [2]float64{low, low + float64(1+random.IntN(5))}
+	}
+
+	whole = true
+	for i := range r.encrypted {
+		all := wholeOperations()
+		op, constant := random.IntN(len(all)), float64(1+random.IntN(3))
+		in := instruction{all[op], i + 2, random.IntN(i + 3), random.IntN(6), constant}
+
+		// The secret row counts as fractions.
+		whole = whole && op < len(all)-2 && in.y > 0
+		r.instructions = append(r.instructions, in)
+	}
+	return r, whole
+}
+
+func TestRandomWholeFormulasAreExact(t *testing.T) {
+	const formulas, requests = 300, 40
+	const table = "name,x,y\nr,1,-1"
+
+	var exact int
+	for seed := range uint64(formulas) {
+		random := rand.New(rand.NewPCG(seed, 2))
+		r, whole := newWholeFormula(random)
+		define := func(b *Brain) {
+			r.define(b)
+			b.Whole("a")
+			b.Whole("b")
+		}
+
+		entries := rounding()
+		entries["table:t"] = table
+		entries["degrees"] = strings.Repeat([]string{"3 ", "15 ", "31 "}[random.IntN(3)], 12)
+		p, err := plan(define, entries)
+		if err != nil {
+			continue
+		}
+
+		var own float64
+		for _, part := range p.Outputs[0].Errors {
+			own += part * p.Outputs[0].Unit
+		}
+
+		for i := range requests {
+			a, b := drawWhole(random, r.ranges[0]), drawWhole(random, r.ranges[1])
+			request, noise := Request{"a": a, "b": b}, []float64{0, 0.1, -0.2, 0.45, -0.7}[i%5]
+			answer, errs, err := p.ask(t, request, noise/p.Outputs[0].Unit)
+			if err != nil {
+				t.Fatalf("formula %d refuses %v: %v", seed, request, err)
+			}
+
+			f := tracer(define)(guest.Source{Table: func(string) string { return table }})
+			reference, err := request.answer(f)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			for j, want := range r.plain(a, b) {
+				name := strconv.Itoa(j)
+				got, stated := answer.Numbers[name], errs.Numbers[name]
+				if reference.Numbers[name] != want || !(math.Abs(got-want) <= stated*(1+1e-9)) {
+					t.Fatalf("formula %d gives %v ± %v for %v, and exactly %v, want %v", seed, got, stated,
+						request, reference, want)
+				}
+
+				if whole && own+math.Abs(noise) < 0.25 {
+					exact++
+					if stated != 0 {
+						t.Fatalf("formula %d gives %v ± %v for %v, want no error", seed, got, stated, request)
+					}
+				}
+			}
+		}
+	}
+
+	t.Logf("%d numbers had to be exact", exact)
+	if exact < 5*formulas {
+		t.Error("too few formulas were planned")
+	}
+}
+
+func drawWhole(random *rand.Rand, limits [2]float64) []float64 {
+	input := draw(random, limits)
+	return []float64{math.Round(input[0]), math.Round(input[1])}
+}

@@ -49,6 +49,10 @@ func Encrypt(values ...Value) Value {
 // even if the node cheats. It then names the least error that it can reach. A larger maxError makes
 // the Brain cheaper. A Brain may call Decrypt 16 times.
 //
+// An element that is known to be whole is rounded, unless that could take it beyond maxError. If
+// the build says that whole numbers are exact, so are the comparisons and labels that follow. A
+// maxError below 0.25 ensures that. See the package's section on whole numbers.
+//
 // Later operations can enlarge the error, as Sqrt does near 0. Each answer states its own.
 func (v Value) Decrypt(maxError float64) Value {
 	if v.use().Place != formula.Encrypted {

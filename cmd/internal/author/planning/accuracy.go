@@ -19,12 +19,18 @@ type Accuracy struct {
 	Params   string  `json:"params"`
 	// Degrees has the degree of each series of the Program.
 	Degrees []int `json:"degrees"`
+	// Exact reports that clients round the value's whole numbers, which then have no error.
+	Exact bool `json:"exact,omitempty"`
 }
 
 // String returns a line for the author.
 func (a Accuracy) String() string {
-	text := fmt.Sprintf("± %g at %s, of %g allowed; %s", roundUp(a.Error), a.Line, a.MaxError,
-		a.Params)
+	text := fmt.Sprintf("± %g at %s, of %g allowed; ", roundUp(a.Error), a.Line, a.MaxError)
+	if a.Exact {
+		text += "whole numbers are exact; "
+	}
+
+	text += a.Params
 	if a.Args != "" {
 		text = a.Args + ": " + text
 	}
@@ -44,7 +50,10 @@ func (t *trial) accuracy() []Accuracy {
 	for i, o := range t.Outputs {
 		list[i] = Accuracy{
 			Line: o.Site, Args: t.arguments(), Error: t.totalError(i), MaxError: o.Accuracy,
-			Params: t.manifest.Params, Degrees: t.layout.Degrees,
+			Params: t.manifest.Params, Degrees: t.layout.Degrees, Exact: t.exact(i),
+		}
+		if t.rounds(i) {
+			list[i].Error = max(list[i].Error, t.roundedError(i))
 		}
 	}
 	return list

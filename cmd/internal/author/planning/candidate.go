@@ -64,6 +64,8 @@ type output struct {
 	Unit     float64 `json:"unit"`
 	// Errors add up to the output's distance from the formula: that of rounding, and of each series.
 	Errors []float64 `json:"errors"`
+	// Whole reports that some elements are whole numbers.
+	Whole bool `json:"whole"`
 }
 
 type series struct {
@@ -139,15 +141,19 @@ func (c *candidate) wellFormed() bool {
 	return len(c.Outputs) > 0
 }
 
-// errorPPM returns the error of constants and series as a manifest states it. It is a float because
-// it may be too large for one. A sealed Brain's is coarse, as in an import.
-func (o output) errorPPM(sealed bool) float64 {
+// deviation bounds the output's distance from the formula, before a manifest rounds it up.
+func (o output) deviation() float64 {
 	var total float64
 	for _, part := range o.Errors {
 		total += part
 	}
+	return total
+}
 
-	ppm := total / float64(o.Bound) * million
+// errorPPM returns the error of constants and series as a manifest states it. It is a float because
+// it may be too large for one. A sealed Brain's is coarse, as in an import.
+func (o output) errorPPM(sealed bool) float64 {
+	ppm := o.deviation() / float64(o.Bound) * million
 	if sealed {
 		ppm = sealing.Coarse(ppm)
 	}

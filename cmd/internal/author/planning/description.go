@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // tablesMax bounds the files that a function may read.
@@ -29,6 +31,9 @@ type description struct {
 	Labels      []string      `json:"labels"`
 	Tables      []tableReport `json:"tables"`
 	Warnings    []string      `json:"warnings"`
+	Ties        []tie         `json:"ties"`
+	// ClientOnly has what depends on no decrypted value.
+	ClientOnly []about.ClientOnly `json:"client_only"`
 	// Variants counts the combinations of public arguments.
 	Variants int  `json:"variants"`
 	Sampled  bool `json:"sampled"`
@@ -42,9 +47,10 @@ type description struct {
 type field struct {
 	abi.Field
 
-	Min  *float64 `json:"min"`
-	Max  *float64 `json:"max"`
-	Unit string   `json:"unit"`
+	Min   *float64 `json:"min"`
+	Max   *float64 `json:"max"`
+	Whole bool     `json:"whole"`
+	Unit  string   `json:"unit"`
 	// Default describes the value of an optional field that a request omits.
 	Default string `json:"default"`
 }
@@ -101,6 +107,11 @@ func parseDescription(response, tables entries) (*description, error) {
 		return nil, errResponse
 	}
 
+	misplaced := func(t tie) bool { return t.Variant < 0 || t.Variant >= d.Variants }
+	if slices.ContainsFunc(d.Ties, misplaced) {
+		return nil, errResponse
+	}
+
 	var err error
 	d.publicTables, err = parseEntries(response["tables"])
 	return d, err
@@ -144,6 +155,7 @@ func (d *description) texts(own *about.Section) (*about.Section, error) {
 	if own != nil {
 		section = own
 	}
+	section.ClientOnly = d.ClientOnly
 
 	for _, tag := range slices.Sorted(maps.Keys(section.Languages)) {
 		text := section.Languages[tag]
@@ -168,7 +180,11 @@ func (d *description) addInputs(text *about.Text, english bool) error {
 				errRangeInAbout, f.Name)
 		}
 
-		input.Min, input.Max = f.Min, f.Max
+		if f.Whole && (hasFraction(input.Example) || hasFraction(input.Reference)) {
+			return fmt.Errorf("%q is whole; give it a whole example and reference in about.json", f.Name)
+		}
+
+		input.Min, input.Max, input.Whole = f.Min, f.Max, f.Whole
 		input.Unit = cmp.Or(input.Unit, f.Unit)
 		if f.Default != "" && english {
 			input.Help = cmp.Or(input.Help, "Optional; the default is "+f.Default+".")
@@ -176,6 +192,12 @@ func (d *description) addInputs(text *about.Text, english bool) error {
 		text.Inputs[f.Name] = input
 	}
 	return nil
+}
+
+// hasFraction reports whether a number or an array in about.json has a number that is not whole.
+func hasFraction(text string) bool {
+	numbers, _ := ingest.Array(text) // Parsing about.json has refused any other text.
+	return slices.ContainsFunc(numbers, func(v float64) bool { return v != math.Trunc(v) })
 }
 
 func (d *description) addUnits(text *about.Text) {

@@ -22,6 +22,8 @@ type laboratory struct {
 	trials     map[trialKey]*trial
 	// relaxed has an error for each line whose own cannot be reached.
 	relaxed map[string]relaxation
+	// tightened has the lines whose whole numbers are to be exact.
+	tightened []string
 }
 
 type trialKey struct {
@@ -69,6 +71,9 @@ func (lab *laboratory) plan(ctx context.Context, variant int, l layout) (c *cand
 
 	for i, o := range c.Outputs {
 		c.Outputs[i].Accuracy = max(o.Accuracy, lab.relaxed[o.Site].reached)
+		if o.Whole && slices.Contains(lab.tightened, o.Site) {
+			c.Outputs[i].Accuracy = min(o.Accuracy, exactAccuracy)
+		}
 	}
 	return c, nil
 }

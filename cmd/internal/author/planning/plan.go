@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -115,8 +116,25 @@ func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial
 		return nil, nil, err
 	}
 
+	chosen, err := choicesOf(d, trials)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	closer, err := p.tighten(ctx, d, trials)
+	if err != nil || closer == nil {
+		return chosen, trials, err
+	}
+
+	// The trials are judged again, by the author's own accuracies.
+	trials, err = p.follow(ctx, d, closer)
+	return closer, trials, err
+}
+
+// choicesOf returns the choices of trials that pass, and completes the trial of a sealed Brain.
+func choicesOf(d *description, trials []*trial) (c *choices, err error) {
 	first := trials[0]
-	c := &choices{
+	c = &choices{
 		Choices: choicesVersion, Params: first.manifest.Params, ToleranceBits: first.toleranceBits,
 		Compiler: string(first.compiler),
 	}
@@ -125,15 +143,15 @@ func (p planner) choose(ctx context.Context, d *description) (*choices, []*trial
 		c.Layouts = append(c.Layouts, t.layout)
 	}
 	if !d.sealed() {
-		return c, trials, nil
+		return c, nil
 	}
 
 	if c.Blocks, err = first.addBlock(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	err = first.coarsen()
 	c.AnswerBits = first.seal.answerBits
-	return c, trials, err
+	return c, err
 }
 
 var errInaccurate = errors.New("its choices do not reach the accuracy")
@@ -179,7 +197,7 @@ func (p planner) assemble(
 	ctx context.Context, d *description, chosen *choices, trials []*trial,
 ) (*Brain, error) {
 	b := &Brain{Manifest: d.manifest(), description: d, stored: d.stored + d.publicTables.text()}
-	b.Warnings = d.Warnings
+	b.Warnings = slices.Concat(d.Warnings, d.tieWarnings(trials))
 	m := b.Manifest
 	m.Params, m.ToleranceBits = chosen.Params, chosen.ToleranceBits
 
@@ -189,7 +207,7 @@ func (p planner) assemble(
 			return nil, err
 		}
 
-		b.stored += c.stored
+		b.stored += c.stored + t.roundedEntries(variant)
 		b.Model = c.addTo(m, b.Model, d.sealed())
 		b.Accuracy = append(b.Accuracy, t.accuracy()...)
 	}

@@ -142,6 +142,9 @@ func describeInput(name string, in about.Input) string {
 	if len(in.Values) == 0 { // codes are listed below
 		quantity = strings.TrimSpace(in.Limits() + " " + in.Unit)
 	}
+	if in.Whole {
+		quantity = strings.TrimSuffix("whole, "+quantity, ", ")
+	}
 	if quantity != "" {
 		text += " (" + quantity + ")"
 	}

@@ -70,6 +70,11 @@ func (s sampleForm) request(
 // within returns the form's number, or another that the input takes: the first of its codes, or one
 // from the middle of its range, in two digits if these are in it, too.
 func (s sampleForm) within(in about.Input) float64 {
+	if in.Whole {
+		in.Whole = false
+		return math.Round(s.within(in))
+	}
+
 	r := in.Range
 	_, coded := in.Values[strconv.FormatFloat(s.number, 'f', -1, 64)]
 	if r.Contains(s.number) && (coded || len(in.Values) == 0) {

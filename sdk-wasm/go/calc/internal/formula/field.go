@@ -28,6 +28,8 @@ type Field struct {
 	Length int
 	// Limits contains every element.
 	Limits interval.Interval
+	// Whole reports that a number or an array is declared to have no fractions.
+	Whole  bool
 	Unit   string
 	Values []string
 	Public bool
@@ -40,8 +42,11 @@ type Field struct {
 func (f *Field) SameDeclaration(g *Field) bool {
 	return f.Name == g.Name && f.Type == g.Type && f.Length == g.Length && f.Limits == g.Limits &&
 		f.Unit == g.Unit && slices.Equal(f.Values, g.Values) && f.Public == g.Public &&
-		(f.Fallback == nil) == (g.Fallback == nil)
+		f.Whole == g.Whole && (f.Fallback == nil) == (g.Fallback == nil)
 }
+
+// IsWhole reports whether every element of the field's vector is a whole number.
+func (f *Field) IsWhole() bool { return f.Whole || f.Type == BooleanField || f.Type == EnumField }
 
 // Vector converts a Go value to the field's vector, and checks it.
 func (f *Field) Vector(value any) ([]float64, error) {
@@ -82,13 +87,18 @@ func (f *Field) check(vector []float64) error {
 	}
 
 	for i, v := range vector {
-		if f.Limits.Contains(interval.Point(v)) {
+		within := f.Limits.Contains(interval.Point(v))
+		if within && (!f.Whole || IsWhole(v)) {
 			continue
 		}
 
 		name := f.Name
 		if f.Type == ArrayField {
 			name += "[" + strconv.Itoa(i) + "]"
+		}
+		if within {
+			return errors.New(name + " is " + strconv.FormatFloat(v, 'g', -1, 64) +
+				", but must be a whole number")
 		}
 		return errors.New(name + " is " + interval.Text(v) + ", outside " + f.Limits.String())
 	}

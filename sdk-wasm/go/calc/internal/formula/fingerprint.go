@@ -58,6 +58,9 @@ func (h *fnv) node(n *Node) {
 		h.texts(n.Field.Values...)
 		h.numbers(n.Field.Limits.Low, n.Field.Limits.High)
 		h.numbers(n.Field.Fallback...)
+		if n.Field.Whole {
+			h.add(1)
+		}
 	}
 }
 

@@ -54,7 +54,8 @@ func (l *Label) band(v float64) int {
 	return band
 }
 
-// contenders returns the labels of the elements that no other one is sure to beat.
+// contenders returns the labels of the elements that no other one is sure to beat. Of equal
+// elements, the first wins.
 func (l *Label) contenders(values []interval.Interval) []string {
 	best := values[0]
 	for _, v := range values {
@@ -69,6 +70,11 @@ func (l *Label) contenders(values []interval.Interval) []string {
 	for i, v := range values {
 		if v.Low <= best.High && v.High >= best.Low {
 			names = append(names, l.Names[i])
+		}
+
+		unbeaten := l.Rule == Smallest && v.High == best.Low || l.Rule == Largest && v.Low == best.High
+		if unbeaten {
+			break
 		}
 	}
 	return names

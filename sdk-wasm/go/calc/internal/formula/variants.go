@@ -136,10 +136,11 @@ func checkTablesUsed(tables []*Table, used []*Node) {
 }
 
 // Warnings describes the limits of a label that no request can cross in any variant. Such a limit
-// is usually in the wrong unit, like 36 for a share of 0.36.
-func Warnings(variants []*Formula) []string {
+// is usually in the wrong unit, like 36 for a share of 0.36. labelRanges has the range of the
+// label's value in each variant.
+func Warnings(variants []*Formula, labelRanges []interval.Interval) []string {
 	var warnings []string
-	for _, label := range labelsOf(variants) {
+	for _, label := range labelsOf(variants, labelRanges) {
 		for _, limit := range label.Limits {
 			if limit <= label.reach.Low || limit > label.reach.High {
 				warnings = append(warnings, label.Site.String()+": the value is always "+label.reach.String()+
@@ -157,14 +158,14 @@ type reachedLabel struct {
 	reach interval.Interval
 }
 
-func labelsOf(variants []*Formula) []reachedLabel {
+func labelsOf(variants []*Formula, labelRanges []interval.Interval) []reachedLabel {
 	var labels []reachedLabel
-	for _, f := range variants {
+	for variant, f := range variants {
 		if f.Label == nil || f.Label.Rule != Bands {
 			continue
 		}
 
-		reach := f.Ranges().At(f.Label.Node, 0)
+		reach := labelRanges[variant]
 		same := func(l reachedLabel) bool { return slices.Equal(l.Limits, f.Label.Limits) }
 		if i := slices.IndexFunc(labels, same); i >= 0 {
 			labels[i].reach = labels[i].reach.Hull(reach)

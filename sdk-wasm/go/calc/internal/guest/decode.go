@@ -2,6 +2,8 @@ package guest
 
 import (
 	"errors"
+	"math"
+	"strconv"
 
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
@@ -36,7 +38,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 		})
 	}
 
-	points, ranges := readOutputs(res, plan)
+	points, ranges := m.readOutputs(res, plan)
 	if res.Err() != nil {
 		return res.Err()
 	}
@@ -61,7 +63,10 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 // readOutputs returns the decrypted values by the ID of their nodes, and in an error run also the
 // ranges around them. All are clamped to the exact value's range, which can only reduce their
 // error. A square root therefore never sees a zero that has decrypted as slightly negative.
-func readOutputs(res *brain.Result, plan *lower.Plan) (points, ranges map[int][]interval.Interval) {
+func (m Module) readOutputs(
+	res *brain.Result, plan *lower.Plan,
+) (points, ranges map[int][]interval.Interval) {
+	stored := m.Stored()
 	points = make(map[int][]interval.Interval)
 	ranges = make(map[int][]interval.Interval)
 
@@ -71,10 +76,15 @@ func readOutputs(res *brain.Result, plan *lower.Plan) (points, ranges map[int][]
 			return nil, nil
 		}
 
+		_, rounded := stored[roundedPrefix+strconv.Itoa(plan.Tensor)+":"+outputName(i)]
 		convert := func(radius float64) []interval.Interval {
 			values := make([]interval.Interval, len(output.Elements))
 			for j, element := range output.Elements {
 				values[j] = element.Value(interval.Point(numbers[j]).Widen(radius)).Clamp(element.Range)
+				if rounded && element.Whole {
+					// Both ends round to one number only if the radius of this task allows no other.
+					values[j] = values[j].Rising(nearestWhole)
+				}
 			}
 			return values
 		}
@@ -86,6 +96,9 @@ func readOutputs(res *brain.Result, plan *lower.Plan) (points, ranges map[int][]
 	}
 	return points, ranges
 }
+
+// nearestWhole rounds a number, and returns no negative zero.
+func nearestWhole(v float64) float64 { return math.Round(v) + 0 }
 
 func answerValues(ans *brain.Answer, f *formula.Formula, results formula.Results) {
 	for _, number := range f.Numbers {

@@ -16,6 +16,9 @@ const (
 	publicEntry = "public"
 	// planPrefix is followed by the values of the public fields, separated by commas.
 	planPrefix = "plan:"
+	// roundedPrefix is followed by a variant's number, a colon and the name of an output. The build
+	// adds such an entry if the output's whole numbers are to be rounded.
+	roundedPrefix = "rounded:"
 	// tablePrefix is followed by the name of a file. A planning request has such entries too.
 	tablePrefix = "table:"
 )

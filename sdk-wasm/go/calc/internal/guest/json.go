@@ -41,4 +41,6 @@ func quote(text string) string {
 	return string(append(quoted, '"'))
 }
 
+func verbatim(json string) string { return json }
+
 func float(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }

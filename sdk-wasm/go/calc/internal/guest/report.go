@@ -25,7 +25,7 @@ func describeBrain(variants []*formula.Formula) string {
 		}
 	}
 
-	first := variants[0]
+	first, found := variants[0], reviewVariants(variants)
 	return object(
 		"name", quote(first.Name),
 		"version", quote(first.Version),
@@ -37,7 +37,9 @@ func describeBrain(variants []*formula.Formula) string {
 		}),
 		"labels", array(labels, quote),
 		"tables", array(distinctTables(variants), describeTable),
-		"warnings", array(formula.Warnings(variants), quote),
+		"warnings", array(found.warnings, quote),
+		"client_only", array(found.clientOnly, verbatim),
+		"ties", array(found.ties, verbatim),
 		"variants", strconv.Itoa(len(variants)),
 		"sampled", strconv.FormatBool(slices.ContainsFunc(variants, (*formula.Formula).Sampled)),
 	)
@@ -64,6 +66,7 @@ func describeField(field *formula.Field) string {
 		"values", values,
 		"min", low,
 		"max", high,
+		"whole", strconv.FormatBool(field.Whole),
 		"unit", quote(field.Unit),
 		"default", quote(defaultText(field)),
 	)
@@ -122,10 +125,10 @@ func describePlan(f *formula.Formula, publicValues []string, result *lower.Resul
 			"accuracy", float(output.Node.Accuracy),
 			"unit", float(output.Unit),
 			"errors", array(output.Errors, float),
+			"whole", strconv.FormatBool(output.Whole),
 		))
 	}
 
-	verbatim := func(text string) string { return text }
 	return object(
 		"arguments", object(arguments...),
 		"inputs", array(inputs, verbatim),

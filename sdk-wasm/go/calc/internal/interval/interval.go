@@ -62,6 +62,9 @@ func (a Interval) Clamp(limits Interval) Interval {
 	return a.Max(Point(limits.Low)).Min(Point(limits.High))
 }
 
+// WholePart moves both ends inwards to whole numbers. The interval must contain one.
+func (a Interval) WholePart() Interval { return Interval{math.Ceil(a.Low), math.Floor(a.High)} }
+
 // Add returns a + b.
 func (a Interval) Add(b Interval) Interval { return Interval{a.Low + b.Low, a.High + b.High} }
 

@@ -48,6 +48,8 @@ type Output struct {
 	// Errors add up to a bound on the register's distance from the formula. The first is that of
 	// rounding, and the others are those of the series.
 	Errors []float64
+	// Whole reports that some elements are whole numbers which vary.
+	Whole bool
 }
 
 type lowering struct {
@@ -57,6 +59,7 @@ type lowering struct {
 	// ranges holds for any secret tables within their limits. tables has the numbers that follow from
 	// the real ones, and is nil if the constants are to be stand-ins.
 	ranges, tables formula.Results
+	whole          [][]bool
 	chains         []chain
 	forms          [][]form
 	products       map[[2]*register]*register
@@ -79,6 +82,7 @@ func Lower(f *formula.Formula, choices Choices, reveal bool) *Result {
 	if reveal {
 		l.tables = f.TableRanges()
 	}
+	l.whole = f.Whole(l.ranges)
 	l.Plan.Fingerprint = f.Fingerprint()
 	l.InputBound = choices.Gain
 
@@ -245,7 +249,7 @@ func (l *lowering) input(n *formula.Node) []form {
 		rounding := floatError * exact.Magnitude() / scale.Factor
 
 		r.slots = append(r.slots, slot{scale.Register(exact), deviation{rounding}})
-		vector.Elements = append(vector.Elements, Element{scale, exact})
+		vector.Elements = append(vector.Elements, Element{Scale: scale, Range: exact})
 		forms[i] = slotForm(r, i, scale)
 	}
 
@@ -267,14 +271,21 @@ func (l *lowering) output(n *formula.Node) {
 	r, scales := aligned(forms), publicScales(forms)
 	unit := math.Abs(scales[0].Factor)
 	vector := Vector{Node: n.ID, Register: r.step}
+	var whole bool
 	for i, f := range forms {
-		vector.Elements = append(vector.Elements, Element{scales[i], f.exact})
+		element := Element{Scale: scales[i], Range: f.exact, Whole: l.whole[n.ID][i]}
+		if element.Whole {
+			// The ends of a form's range have rounding errors, and could lose a whole number.
+			element.Range = l.ranges.At(n, i).WholePart()
+			whole = whole || !element.Range.IsPoint()
+		}
+		vector.Elements = append(vector.Elements, element)
 	}
 
 	l.Plan.Outputs = append(l.Plan.Outputs, vector)
 	l.Outputs = append(l.Outputs, Output{
 		Node: n, Bound: int(math.Ceil(r.magnitude())), Unit: unit,
-		Errors: worstDeviation(forms, unit),
+		Errors: worstDeviation(forms, unit), Whole: whole,
 	})
 }
 

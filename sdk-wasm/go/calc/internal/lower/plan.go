@@ -30,6 +30,9 @@ type Element struct {
 	Scale
 	// Range contains the exact value, in the author's unit.
 	Range interval.Interval
+	// Whole reports that the exact value of a decrypted element is a whole number. So are then the
+	// ends of its range.
+	Whole bool
 }
 
 // A Scale turns the number y of a register into the value Offset + Factor*y.
@@ -144,7 +147,12 @@ func (c *codec) plan(p *Plan) {
 	integer(c, &p.Fingerprint)
 	integer(c, &p.Tensor)
 	list(c, &p.Inputs, c.vector)
-	list(c, &p.Outputs, c.vector)
+	list(c, &p.Outputs, func(v *Vector) {
+		c.vector(v)
+		for i := range v.Elements {
+			c.flag(&v.Elements[i].Whole)
+		}
+	})
 	list(c, &p.Unsent, c.vector)
 	list(c, &p.Steps, func(s *Step) {
 		integer(c, &s.Op)
@@ -162,4 +170,14 @@ func (c *codec) vector(v *Vector) {
 			c.float(field)
 		}
 	})
+}
+
+func (c *codec) flag(v *bool) {
+	var number float64
+	if *v {
+		number = 1
+	}
+
+	c.float(&number)
+	*v = number != 0
 }

@@ -54,7 +54,7 @@ func (l *lowering) listUnsent(f *formula.Formula) {
 
 		vector := Vector{Node: n.ID}
 		for _, exact := range l.ranges[n.ID] {
-			vector.Elements = append(vector.Elements, Element{Scale{0, 1}, exact})
+			vector.Elements = append(vector.Elements, Element{Scale: Scale{0, 1}, Range: exact})
 		}
 		l.Plan.Unsent = append(l.Plan.Unsent, vector)
 	}
