@@ -33,7 +33,7 @@ func TestKeysAreReused(t *testing.T) {
 	u := newUserOf(t, node.URL, store)
 	first := ask(t, u, "square", "text")
 	if first.Answer.Label != "yes" || first.Bytes.Keys == 0 || first.Bytes.Upload == 0 ||
-		first.Bytes.Download == 0 || first.Attestation.State != "none" {
+		first.Attestation.State != client.AttestationRerun {
 		t.Errorf("%+v", first)
 	}
 	if again := ask(t, u, "square", "text"); again.Bytes.Keys != 0 || again.Task == first.Task {

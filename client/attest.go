@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -18,16 +19,18 @@ import (
 type AttestMode string
 
 const (
-	// AttestDefault is AttestWait in a cluster that proves, AttestNone in one that has no
-	// setup and never had one. For a Brain whose manifest has [abi.CheckRerun] it is AttestRerun, and
-	// AttestWait and AttestLater are usage errors.
+	// AttestDefault always checks: it is AttestWait in a cluster that proves, and AttestRerun in one
+	// that has no setup and never had one. For a Brain whose manifest has [abi.CheckRerun] it is
+	// AttestRerun, and AttestWait and AttestLater are usage errors.
 	AttestDefault AttestMode = ""
 	// AttestWait asks for a proof, waits for it and verifies it before anything is decrypted.
 	// A cluster without a setup is refused.
 	AttestWait AttestMode = "wait"
-	// AttestLater asks for a proof and decrypts without waiting for it. See [Client.Export].
+	// AttestLater asks for a proof and decrypts without waiting for it, under the key of AttestNone.
+	// See [Client.Export].
 	AttestLater AttestMode = "later"
-	// AttestNone asks for no proof.
+	// AttestNone decrypts the node's result without a check. It uses a separate secret key, whose name
+	// is "unchecked-" and [OpenOptions.Key].
 	AttestNone AttestMode = "none"
 	// AttestRerun requests no proof and repeats the encrypted computation locally while the node runs
 	// it. The result is decrypted only if both are identical, byte for byte. For Plans with few steps
@@ -47,6 +50,37 @@ func ParseAttestMode(word string) (AttestMode, error) {
 
 // unproven reports whether the mode requests no proof.
 func (m AttestMode) unproven() bool { return m == AttestNone || m == AttestRerun }
+
+// unchecked reports whether the mode decrypts a result on the node's word.
+func (m AttestMode) unchecked() bool { return m == AttestNone || m == AttestLater }
+
+// resolveAttest replaces the default mode with a check, and chooses the secret key of the mode. The
+// node's status thus selects among the checks, but cannot turn them off.
+func (b *Brain) resolveAttest() error {
+	if b.language != nil { // It has no key, and its products are always checked.
+		return nil
+	}
+
+	b.attest = cmp.Or(b.attest, b.defaultAttest())
+	if b.manifest.NeedsRerun() && !b.attest.unproven() {
+		return fmt.Errorf("%w: Brain %s has no proven precision, so nodes do not prove its answers: use "+
+			"--attest=rerun, which is its default, or --attest=none", ErrUsage, b.name)
+	}
+
+	return b.separateKey()
+}
+
+// Attest returns the mode in which a public Brain is asked, which is never [AttestDefault]. It has
+// no meaning for a sealed or a language Brain.
+func (b *Brain) Attest() AttestMode { return b.attest }
+
+// defaultAttest returns the check that [AttestDefault] stands for.
+func (b *Brain) defaultAttest() AttestMode {
+	if b.manifest.NeedsRerun() || b.setup.IsZero() {
+		return AttestRerun
+	}
+	return AttestWait
+}
 
 // The states of an [Attestation].
 const (
@@ -124,7 +158,7 @@ type proving struct {
 // proving returns the attestation settings of a request, or nil if no proof is requested. An
 // untrusted setup fails the request here, before anything is encrypted.
 func (b *Brain) proving(ctx context.Context) (*proving, error) {
-	if b.attest.unproven() || b.attest == AttestDefault && b.setup.IsZero() {
+	if b.attest.unproven() {
 		return nil, nil //nolint:nilnil // no proof is normal, and no error
 	}
 	if b.setup.IsZero() {

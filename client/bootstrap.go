@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -14,9 +13,6 @@ import (
 // secret key, and their scores are never compared with the plain result. See
 // docs/security/threats.md.
 
-// uncheckedPrefix begins the names of the secret keys for questions without a rerun.
-const uncheckedPrefix = "unchecked-"
-
 const uncheckedNotice = "this answer is unchecked: the node could have changed it, or hidden " +
 	"parts of your secret key in it. Do not show it to the node, or ask again because of it"
 
@@ -25,25 +21,6 @@ const uncheckedNotice = "this answer is unchecked: the node could have changed i
 // It is false for a sealed Brain, whose answers always need that care.
 func (b *Brain) Unchecked() bool {
 	return b.manifest.Bootstraps() && b.attest != AttestRerun && !b.Sealed()
-}
-
-// separateKey keeps questions with and without a rerun under different secret keys.
-func (b *Brain) separateKey() error {
-	reserved := strings.HasPrefix(strings.ToLower(b.keyName), uncheckedPrefix) // disks may ignore case
-	switch {
-	case b.Unchecked() && !reserved:
-		if most := abi.NameBytesMax - len(uncheckedPrefix); len(b.keyName) > most {
-			return fmt.Errorf("%w: with --attest=none, choose a --key of at most %d bytes", ErrUsage, most)
-		}
-		b.keyName = uncheckedPrefix + b.keyName
-	case b.manifest.Bootstraps() && strings.HasPrefix(strings.ToLower(b.keyName), sealedPrefix):
-		return fmt.Errorf("%w: key %s is reserved for a sealed Brain: choose a --key that does not "+
-			"begin with %q", ErrUsage, b.keyName, sealedPrefix)
-	case b.manifest.Bootstraps() && !b.Unchecked() && reserved:
-		return fmt.Errorf("%w: key %s is reserved for questions with --attest=none: choose a --key "+
-			"that does not begin with %q", ErrUsage, b.keyName, uncheckedPrefix)
-	}
-	return nil
 }
 
 // checkTolerance refuses scores that are too far from the plain result, since bootstrapping has no

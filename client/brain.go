@@ -33,6 +33,7 @@ type OpenOptions struct {
 	// cluster that has stopped proving is accepted only with AttestNone and AttestRerun.
 	AcceptNew bool
 	// Key names the secret key to use; empty means "default". It is generated if missing.
+	// [AttestNone] and [AttestLater] use a second key, with "unchecked-" before that name.
 	Key string
 	// Attest selects how results are checked.
 	Attest AttestMode
@@ -97,6 +98,8 @@ type Brain struct {
 	attest  AttestMode
 	regions []string
 	cluster [clusterIDBytes]byte
+	// checkedKey is the name of the key that keyName replaces in an unchecked mode.
+	checkedKey string
 	// setup is the digest of the setup that the cluster proves under; zero if it has none.
 	setup     abi.Digest
 	guestTime time.Duration
@@ -132,7 +135,7 @@ type Brain struct {
 	mu     ctxmutex.Mutex
 	plans  map[planKey]*derived
 	tables map[string]*pace // the budgets of tables, by public arguments
-	again  repeater
+	again  *repeater
 }
 
 // Name returns the Brain's name in its cluster.
@@ -222,7 +225,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		level: status.status.GetLevel(), outsource: opts.Outsource,
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
 		wallet: c.newWallet(opts.Payment), mu: ctxmutex.New(), plans: make(map[planKey]*derived),
-		again: repeater{Mutex: ctxmutex.New()}, shareable: opts.Shareable,
+		again: newRepeater(), shareable: opts.Shareable,
 	}
 	if s != nil {
 		return b.openSealed(ctx, s, opts, pin != nil, ahead)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -50,13 +51,9 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	if b.outsource {
 		return nil, outsourceError("--detach")
 	}
-	if b.attest == AttestRerun {
-		fix := "use wait or later"
-		if b.manifest.NeedsRerun() {
-			fix = "wait for the answer, or trust the node with --attest=none"
-		}
-		return nil, fmt.Errorf("%w: a detached question cannot be rerun, because its inputs are not "+
-			"stored: %s", ErrUsage, fix)
+	if b.rerunNeedsRequest() {
+		return nil, fmt.Errorf("%w: the check of Brain %s needs the request, and a detached question "+
+			"does not store it: wait for the answer, or trust the node with --attest=none", ErrUsage, b.name)
 	}
 	if err := b.checkDetachable(ctx, request); err != nil {
 		return nil, err
@@ -85,6 +82,10 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	}
 	return out, nil
 }
+
+// rerunNeedsRequest reports whether a rerun must be compared with the plain result, because the
+// Brain's noise has no proven bound.
+func (b *Brain) rerunNeedsRequest() bool { return b.reruns() && b.manifest.NeedsRerun() }
 
 // checkDetachable refuses a Brain that is seen to read the request in decode. Its runs are not
 // padded, so they must precede encode, and get only the public arguments.
@@ -134,10 +135,10 @@ func (c *Client) submitted(id abi.TaskID) (*Receipt, error) {
 	return receipt, nil
 }
 
-// Result waits for the result of a question that [Brain.Submit] sent, and decrypts it. If the
-// question asked to wait for the proof, it decrypts only after verifying that. Result may be called
-// repeatedly, but the cluster may discard an answer without a proof soon after its first delivery.
-// Use [Client.OpenTask] to get the Brain.
+// Result waits for the result of a question that [Brain.Submit] sent, and decrypts it. It first
+// verifies the proof or reruns the task, unless the question was sent under the key of [AttestNone]
+// and [AttestLater]. Result may be called repeatedly, but the cluster may discard an answer without
+// a proof soon after its first delivery. Use [Client.OpenTask] to get the Brain.
 func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error) {
 	c := b.client
 	defer c.closing(ctx, &err)
@@ -175,11 +176,12 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 	if b.manifest.Bootstraps() {
 		r.Notices = []string{uncheckedNotice}
 	}
+	enc := &encoded{derived: d, args: args}
 	outputs, err := b.collect(ctx, task, r, collecting{
-		detached: true, inline: !receipt.Wait,
+		detached: true, inline: !receipt.Wait && isUncheckedKey(receipt.Key),
 		outputs: func(task *cerberusv1.Task) (map[string]fhe.Ciphertext, error) {
 			r.Task = id.String() // not the node's word for it
-			return b.submittedOutputs(ctx, receipt, d.plan, task, r)
+			return b.submittedOutputs(ctx, receipt, enc, task, r)
 		},
 	})
 	if err != nil {
@@ -196,7 +198,8 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 	if receipt.Refused != "" {
 		err = fmt.Errorf("%w: %s", ErrRefused, base.Clean(receipt.Refused))
 	}
-	err = b.decodeDetached(ctx, &encoded{derived: d, args: args, refused: err}, values, r)
+	enc.refused = err
+	err = b.decodeDetached(ctx, enc, values, r)
 	c.settle(ctx, r.Task, &r.Cost)
 	return r, err
 }
@@ -208,7 +211,8 @@ func (b *Brain) decodeDetached(
 ) (err error) {
 	b.client.event(ctx, Event{Phase: "decode"})
 	e := b.prepareEvidence(ctx, enc, evidence{})
-	e.unchecked = r.Attestation.State != AttestationVerified
+	state := r.Attestation.State
+	e.unchecked = state != AttestationVerified && state != AttestationRerun
 
 	b.paced(ctx, enc.pace, b.decodeSeries(enc.args, 1, e), func(s *share) {
 		r.Answer, err = s.decode(ctx, enc, values, enc.refused)
@@ -249,9 +253,10 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 		return nil, base.WrapRPC("find Brain "+r.Brain, err)
 	}
 	b := &Brain{
-		client: c, number: abi.BrainID(found.GetBrain().GetNumber()), name: r.Brain, keyName: r.Key,
-		module: r.Module, cluster: status.id, setup: status.setup, development: r.Development,
-		mu: ctxmutex.New(), plans: make(map[planKey]*derived), again: repeater{Mutex: ctxmutex.New()},
+		client: c, number: abi.BrainID(found.GetBrain().GetNumber()), name: r.Brain,
+		keyName: strings.TrimPrefix(r.Key, uncheckedPrefix),
+		module:  r.Module, cluster: status.id, setup: status.setup, development: r.Development,
+		mu: ctxmutex.New(), plans: make(map[planKey]*derived), again: newRepeater(),
 	}
 	for _, v := range found.GetBrain().GetVersions() {
 		if bytes.Equal(v.GetModuleDigest(), r.Module[:]) {
@@ -262,14 +267,22 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 		return nil, fmt.Errorf("%w: the node lists no version %s of Brain %s", ErrVerification, r.Module,
 			r.Brain)
 	}
-	return b, b.load(ctx, nil)
+	if err := b.load(ctx, nil); err != nil {
+		return nil, err
+	}
+	b.attest = b.defaultAttest() // for new questions; Result follows the receipt
+	return b, nil
 }
 
-// submittedOutputs returns the outputs that may be decrypted: those that the proof vouches for, if
-// the question asked to wait for it.
+// submittedOutputs returns the outputs that may be decrypted: those that the proof or a rerun
+// vouches for, unless the key is one for unchecked answers.
 func (b *Brain) submittedOutputs(
-	ctx context.Context, receipt *Receipt, plan *fhe.Plan, task *cerberusv1.Task, r *Result,
+	ctx context.Context, receipt *Receipt, enc *encoded, task *cerberusv1.Task, r *Result,
 ) (map[string]fhe.Ciphertext, error) {
+	plan := enc.plan
+	if !receipt.Wait && !isUncheckedKey(receipt.Key) {
+		return b.rerunSubmitted(ctx, receipt, enc, task, r)
+	}
 	if !receipt.Wait {
 		outputs, n, err := b.fetchOutputs(ctx, plan, task)
 		r.Bytes.Download = n

@@ -3,13 +3,13 @@
 // verifies its attestation, decrypts it and runs decode. The secret key never leaves the client.
 //
 // Privacy requires no trust: nodes and modules learn only what this package sends. Correctness
-// rests on the proving setup, which the client pins by digest ([Client.TrustSetup]). If a cluster
-// does not prove its results, or the caller wants no proof, the client trusts the node, and
-// [Result.Attestation] reports that. A proof is verified against the Plan, inputs and keys that the
-// client generated itself, and only outputs that the proof covers are decrypted.
+// rests on the proving setup, which the client pins by digest ([Client.TrustSetup]). A proof is
+// verified against the Plan, inputs and keys that the client generated itself, and only outputs
+// that the proof covers are decrypted. Only [AttestNone] and [AttestLater] make the client trust
+// the node, under a separate key, and [Result.Attestation] reports that.
 //
-// A Brain without a proven precision is checked by a rerun instead: the client repeats the
-// encrypted computation and decrypts only if the node got the same bytes. After either check,
+// In a cluster without a setup, and for a Brain without a proven precision, the client repeats the
+// encrypted computation instead, and decrypts only if the node got the same bytes. After a check,
 // [Result.Precision] says how far the answer can be from the plain result.
 //
 // [Client.Export] and [Client.Verify] move attestations to other machines, in a [Pack].

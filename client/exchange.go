@@ -173,7 +173,9 @@ func (w *localWork) start(ctx context.Context, b *Brain, s *sending) {
 	if s.proof != nil && s.proof.setup != nil {
 		w.ready = b.prepare(ctx, s)
 	}
-	w.again = b.rerun(ctx, s)
+	if b.reruns() {
+		w.again = b.rerun(ctx, s)
+	}
 }
 
 // close ends the work and waits for it, so that nothing outlasts the request.
@@ -197,8 +199,8 @@ func (b *Brain) checkedOutputs(
 		return outputs, err
 	}
 	if local.again != nil {
-		r.Attestation.State = AttestationRerun
-		outputs, err := local.again.same(b.manifest, s.plan, task)
+		r.Attestation = Attestation{State: AttestationRerun}
+		outputs, err := local.again.same(b, s.plan, task)
 		r.Attestation.VerifyMS = base.Millis(local.again.took)
 		watch.Lap(&r.Timings.Attest)
 		if err == nil {

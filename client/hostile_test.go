@@ -303,7 +303,7 @@ func shorten(b *cerberusv1.Brain) {
 	}
 }
 
-// TestLyingResult: what a node says about the result is checked too.
+// TestLyingResult: even an unchecked result must have its digest and its shape.
 func TestLyingResult(t *testing.T) {
 	node := startNode(t)
 	node.Install(1, guest(t, hosttest.SquareManifest("square"), honest()))
@@ -333,8 +333,8 @@ func TestLyingResult(t *testing.T) {
 	} {
 		u := newUser(t, node.URL)
 		u.wire.after[cerberusv1connect.TaskServiceWatchTaskProcedure] = done(change)
-		if _, err := u.open(t, "square").Ask(t.Context(), []byte("text")); !errors.Is(err,
-			client.ErrVerification) {
+		unchecked := openWith(t, u, "square", client.OpenOptions{Attest: client.AttestNone})
+		if _, err := unchecked.Ask(t.Context(), []byte("text")); !errors.Is(err, client.ErrVerification) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -88,7 +88,7 @@ func (c *Client) OpenBuilt(ctx context.Context, module, model []byte) (_ *Brain,
 	defer c.closing(ctx, &err)
 	b := &Brain{
 		client: c, module: abi.SumDigest(module), mu: ctxmutex.New(),
-		again: repeater{Mutex: ctxmutex.New()},
+		again: newRepeater(),
 	}
 	if b.manifest, err = abi.ModuleManifest(module); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)

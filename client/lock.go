@@ -114,7 +114,7 @@ func (c *Client) pinModule(cluster, ref string, module abi.Digest, acceptNew boo
 }
 
 // pinSetup checks the digest of a cluster's proving setup, zero if it has none, against the pinned
-// one, so that a node cannot turn off attestations.
+// one, so that a node cannot stop proving unnoticed.
 func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) error {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
@@ -128,7 +128,7 @@ func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) erro
 		return nil
 	case seen && !acceptNew && setup.IsZero():
 		return base.Explain(fmt.Errorf("%w: %w: the cluster proved its results under setup %s and now has "+
-			"no setup; to trust its nodes instead, ask with --accept-new --attest=none", ErrRefused,
+			"no setup; if you expected that, ask once with --accept-new --attest=rerun", ErrRefused,
 			ErrChanged, old), ProblemSetupChanged, "old", old.String())
 	case seen && !acceptNew:
 		return base.Explain(fmt.Errorf("%w: %w: the cluster now proves under setup %s, not under %s as at "+

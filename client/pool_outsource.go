@@ -12,7 +12,7 @@ import (
 // stranger's result on another party's word.
 
 func (o OpenOptions) checkOutsource() error {
-	if o.Outsource && (o.Attest == AttestNone || o.Attest == AttestLater) {
+	if o.Outsource && o.Attest.unchecked() {
 		return outsourceError("--attest=none or later")
 	}
 	return nil

@@ -265,6 +265,9 @@ func TestLaterProofIsOfTheAnswer(t *testing.T) {
 		if err != nil || r.Attestation.State != client.AttestationUnverified {
 			t.Fatalf("%+v, %v", r, err)
 		}
+		if got := keyNames(u); !slices.Equal(got, []string{"unchecked-default"}) {
+			t.Errorf("the keys are %q", got)
+		}
 		setup, err := abi.ParseDigest(r.Attestation.Setup)
 		if err != nil {
 			t.Fatal(err)

@@ -46,7 +46,8 @@ type Receipt struct {
 
 	// Key is the name of the secret key that the result is for.
 	Key string `json:"key,omitempty"`
-	// Wait says that the result is decrypted only when its proof verifies.
+	// Wait says that the result is decrypted only when its proof verifies. Otherwise it is decrypted
+	// only after a rerun, unless Key begins with "unchecked-".
 	Wait bool `json:"wait,omitempty"`
 	// Development says that its proof may be made under a development setup.
 	Development bool `json:"development,omitempty"`

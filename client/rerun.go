@@ -1,13 +1,15 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"runtime"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/ckks"
+	"github.com/cerberus-host/cerberus/client/internal/keyring"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
@@ -15,19 +17,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
-
-// resolveAttest makes a rerun the default of a Brain without a proven precision, and refuses the
-// modes that ask for a proof.
-func (b *Brain) resolveAttest() error {
-	if !b.manifest.NeedsRerun() {
-		return nil
-	}
-	if b.attest = cmp.Or(b.attest, AttestRerun); b.attest.unproven() {
-		return b.separateKey()
-	}
-	return fmt.Errorf("%w: Brain %s has no proven precision, so nodes do not prove its answers: use "+
-		"--attest=rerun, which is its default, or --attest=none", ErrUsage, b.name)
-}
 
 // repeater reruns nodes' computations locally. It caches the last Plan and keys, which consecutive
 // questions usually share.
@@ -41,6 +30,8 @@ type repeater struct {
 	set     abi.Digest
 }
 
+func newRepeater() *repeater { return &repeater{Mutex: ctxmutex.New()} }
+
 // rerun is a request's result, computed here while the node computes it.
 type rerun struct {
 	stop    context.CancelFunc
@@ -51,11 +42,7 @@ type rerun struct {
 }
 
 // rerun starts the node's computation locally, from data that this client sent or derived itself.
-// It returns nil if no rerun was requested.
 func (b *Brain) rerun(ctx context.Context, s *sending) *rerun {
-	if b.attest != AttestRerun {
-		return nil
-	}
 	ctx, stop := context.WithCancel(ctx)
 	r := &rerun{stop: stop, done: make(chan struct{})}
 	go func() {
@@ -78,7 +65,7 @@ func (r *rerun) close() {
 // same returns the outputs if the node has the same ones, byte for byte. They are not downloaded:
 // the cluster's record has their digests.
 func (r *rerun) same(
-	m *abi.Manifest, plan *fhe.Plan, task *cerberusv1.Task,
+	b *Brain, plan *fhe.Plan, task *cerberusv1.Task,
 ) (map[string]fhe.Ciphertext, error) {
 	<-r.done
 	if r.err != nil {
@@ -96,7 +83,7 @@ func (r *rerun) same(
 		}
 		if !abi.SumDigest(data).Equal(said[i].Digest) {
 			fix := "request a proof with --attest=wait"
-			if m.NeedsRerun() {
+			if b.defaultAttest() != AttestWait {
 				fix = "install the node's release here, or ask another node"
 			}
 			return nil, fmt.Errorf("%w: output %s of task %.32x differs from this client's result and was "+
@@ -106,6 +93,46 @@ func (r *rerun) same(
 		out[said[i].Name] = ct
 	}
 	return out, nil
+}
+
+// rerunSubmitted returns the outputs of a detached task if this client computes the same ones. The
+// node supplies the inputs, and the receipt their digests.
+func (b *Brain) rerunSubmitted(
+	ctx context.Context, receipt *Receipt, enc *encoded, task *cerberusv1.Task, r *Result,
+) (map[string]fhe.Ciphertext, error) {
+	if len(receipt.Inputs) != len(enc.plan.Inputs) {
+		return nil, fmt.Errorf("%w: the receipt of task %s is corrupt", ErrStore, receipt.Task)
+	}
+
+	s := &sending{encoded: enc, keys: &keyring.Keys{Digest: receipt.KeySet}}
+	for _, in := range receipt.Inputs {
+		data, err := b.client.download(ctx, in.Digest, cipherBytesMax)
+		if err != nil {
+			return nil, base.WrapRPC("download input "+base.Clean(in.Name)+" for the rerun", err)
+		}
+
+		s.inputs = append(s.inputs, ckks.Input{Name: in.Name, Digest: in.Digest, Data: data})
+		r.Bytes.Download += int64(len(data))
+	}
+
+	if !receipt.KeySet.IsZero() {
+		node := func(d abi.Digest, limit int64) ([]byte, error) {
+			return b.client.download(ctx, d, limit)
+		}
+
+		set, err := b.client.findKeySet(receipt.KeySet, []Source{node})
+		if err != nil {
+			return nil, fmt.Errorf("find the evaluation keys for the rerun: %w", err)
+		}
+		s.keys.Set = set
+	}
+
+	again := b.rerun(ctx, s)
+	defer again.close()
+
+	outputs, err := again.same(b, enc.plan, task)
+	r.Attestation = Attestation{State: AttestationRerun, VerifyMS: base.Millis(again.took)}
+	return outputs, err
 }
 
 // run executes the Plan of a request on the ciphertexts that were sent.

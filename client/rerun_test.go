@@ -37,9 +37,6 @@ func TestRerun(t *testing.T) {
 	if !errors.Is(err, client.ErrVerification) || r != nil {
 		t.Errorf("another output: %+v, %v", r, err)
 	}
-	if _, err := brain.Submit(t.Context(), []byte("text")); !errors.Is(err, client.ErrUsage) {
-		t.Errorf("a question that nobody waits for: %v", err)
-	}
 }
 
 // TestRerunOfAnotherQuestion: what the node has truly computed, of another input or under other

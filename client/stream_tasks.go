@@ -31,7 +31,7 @@ type publicStream struct {
 // although they were paid for.
 func (p *publicStream) window() int {
 	b := p.brain
-	if b.language != nil || b.manifest.NeedsRerun() || b.attest == AttestRerun ||
+	if b.language != nil || b.manifest.NeedsRerun() ||
 		p.journal == nil && (b.price != "" || !p.together) {
 		return 1
 	}
@@ -69,19 +69,25 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 		var task *finishedTask
 		var err error
 		lost, lostPrice := entry.Lost, entry.LostPrice
-		if found && entry.Store != p.store {
+		if reason := p.cannotResume(entry); found && reason != "" {
 			if found = false; entry.Price != "" {
 				lost, lostPrice = lost+1, lostPrice+entry.Amount()
-				const reason = "the key of their task is in another --home"
 				b.client.env.Emit(ctx, journal.PayAgain(n, first.index, reason))
 			}
 		}
 		if found {
-			task, err = b.runTask(ctx, requests, first.args, o)
+			resumed := b
+			if !entry.Unchecked {
+				resumed = b.underCheckedKey()
+			}
+			task, err = resumed.runTask(ctx, requests, first.args, o)
 		}
 		// A recorded task that has failed or was canceled stays so, and was refunded.
 		if !found || errors.As(err, new(endedError)) {
-			entry = journal.Entry{Size: n, Store: p.store, Price: b.price, Lost: lost, LostPrice: lostPrice}
+			entry = journal.Entry{
+				Size: n, Store: p.store, Price: b.price, Lost: lost, LostPrice: lostPrice,
+				Unchecked: b.attest.unchecked(),
+			}
 			if err = p.journal.SetNonce(first.index, &entry); err == nil {
 				err = p.journal.Write(first.index, entry)
 			}
@@ -102,6 +108,19 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 		p.confirm(ctx, first.index, places, task.sent.unconfirmed)
 		return []part{func(ctx context.Context) ([]RowAnswer, error) { return p.open(ctx, task) }}, nil
 	}, err
+}
+
+// cannotResume returns why the rows of a journal entry need a new task, or "".
+func (p *publicStream) cannotResume(entry journal.Entry) string {
+	switch {
+	case entry.Store != p.store:
+		return "the key of their task is in another --home"
+	case entry.Unchecked && !p.brain.attest.unchecked():
+		// Others may write to the journal, so it must not move checked rows to the unchecked key.
+		return "they were asked with --attest=none or later, which use another key"
+	default:
+		return ""
+	}
 }
 
 // confirm notes a task, and lets the cluster discard those whose rows must have been delivered,

@@ -92,7 +92,7 @@ func TestRefusalIgnoresLoad(t *testing.T) {
 func TestOverrunIsPadded(t *testing.T) {
 	const decay = 32
 	node := spinning(t, 2_700_000) // 3.4 ms
-	opts := client.OpenOptions{GuestTime: 10 * time.Millisecond}
+	opts := client.OpenOptions{GuestTime: 10 * time.Millisecond, Attest: client.AttestNone}
 	var u *user
 	var usual, budget time.Duration
 	for _, slowdown := range []int64{7, 10} {

@@ -150,7 +150,8 @@ func seenOfMany(t *testing.T, url, name string, texts ...string) (calls []string
 	for i, text := range texts {
 		requests[i] = []byte(text)
 	}
-	calls, err := seenWhile(t, url, name, func(brain *client.Brain) error {
+	// A check adds runs of decode, and with their gas a guest that never ends overruns its padding.
+	calls, err := seenWhile(t, url, name, client.AttestNone, func(brain *client.Brain) error {
 		got, err := brain.AskMany(t.Context(), requests)
 		if err != nil {
 			return err
@@ -172,7 +173,7 @@ func seenOfMany(t *testing.T, url, name string, texts ...string) (calls []string
 // time, then their lengths, and how the first question ended.
 func seen(t *testing.T, url, name, text string) (calls []string, err error) {
 	t.Helper()
-	return seenWhile(t, url, name, func(brain *client.Brain) error {
+	return seenWhile(t, url, name, client.AttestDefault, func(brain *client.Brain) error {
 		_, err := brain.Ask(t.Context(), []byte(text))
 		return err
 	})
@@ -180,14 +181,14 @@ func seen(t *testing.T, url, name, text string) (calls []string, err error) {
 
 // seenWhile does so for whatever is asked first.
 func seenWhile(
-	t *testing.T, url, name string, ask func(*client.Brain) error,
+	t *testing.T, url, name string, mode client.AttestMode, ask func(*client.Brain) error,
 ) (calls []string, err error) {
 	t.Helper()
 	// On a busy machine a task can be done before SubmitTask returns, and is then not watched. That
 	// depends on the node alone, so such a run is repeated.
 	for range 5 {
 		u, counts := newUser(t, url), make(map[string]int)
-		brain := u.open(t, name)
+		brain := openWith(t, u, name, client.OpenOptions{Attest: mode})
 		opened := len(u.wire.bodies)
 		calls = nil
 		u.wire.before = func(procedure string) {

@@ -58,7 +58,7 @@ func lies(name string, module []byte) (lie, error) {
 			answer:    new(cerberusv1.WatchTaskResponse),
 			change: func(_, answer proto.Message) {
 				for _, out := range answer.(*cerberusv1.WatchTaskResponse).GetTask().GetOutputs() {
-					flip(out.GetData())
+					flip(out.GetDigest())
 				}
 			},
 		}, nil

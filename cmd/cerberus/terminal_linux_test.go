@@ -143,7 +143,7 @@ func TestOnATerminal(t *testing.T) {
 	t.Setenv("CERBERUS_NODE", startDev(t, "CERBERUS_HOME="+home).URL)
 	// The first question shows progress, which a notice must clear.
 	expectTyped(t, home, 0, `^"main.go" is a file`, "ask", "mood", "main.go")
-	expectTyped(t, home, 0, `^\w+ +confidence .*\n  computed on encrypted data; attestation: none\n$`,
+	expectTyped(t, home, 0, `^\w+ +confidence .*\n  computed on encrypted data; attestation: rerun\n$`,
 		"ask", "mood", "yes")
 	expectTyped(t, home, 0, `(?s)^no part .*  task [0-9a-f]{64}\n.*decrypt`, "ask", "mood",
 		"yes", "-v")

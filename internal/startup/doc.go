@@ -3,7 +3,7 @@
 // clients must agree on. It may use proto and proofs/opening, but neither host nor client.
 //
 // A [Gate] holds the node's requests until the preparation is complete. It holds even a request for
-// the node's status, because a client that reads no setup there accepts answers without a proof.
+// the node's status, because a client that reads no setup there asks for no proof.
 // Two kinds of request have a pass, which travels in a context and then in a header:
 //
 //   - The preparation's own calls are never held ([Gate.WithOwnPass]).

@@ -12,7 +12,7 @@ export interface ClientOptions {
   maxPrice?: string | undefined
   /** The account that pays, if it gave this key an allowance. */
   payer?: string | undefined
-  /** How answers are checked. The default is `wait` if the cluster proves its results. */
+  /** How answers are checked. The default is `wait` if the cluster proves, or else `rerun`. */
   attest?: 'wait' | 'later' | 'rerun' | 'none' | undefined
   /**
    * Let strangers' bonded pools work on priced questions. They can keep the ciphertexts, evaluation

@@ -135,7 +135,7 @@ class Client(CertificateCalls):
             budget: The units that this client may spend in total.
             max_price: The price limit per question; by default that of the key's allowance.
             payer: The account that pays, if it gave the key an allowance.
-            attest: How answers are checked; by default a proof is verified if the cluster proves.
+            attest: How answers are checked; by default a proof, or a rerun if the cluster has none.
             outsource: Let strangers' bonded pools work on priced questions. They can keep the
                 ciphertexts, evaluation keys, public arguments and your address. Their results must
                 be checked, so attest cannot be "later" or "none".

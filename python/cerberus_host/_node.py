@@ -42,7 +42,7 @@ class LocalNode:
         """Start the node, and wait until its Brains are ready.
 
         Args:
-            proofs: Prove answers. The node starts and answers faster without.
+            proofs: Prove answers. Without, the node starts faster, and clients rerun its work.
             brains: A directory of built Brains to register instead of the shipped ones.
             models: Language models to add: names on the Hugging Face Hub, or directories.
             home: A directory that keeps keys, the setup and downloads; by default a temporary one.

@@ -83,7 +83,7 @@ func evaluateOne(ctx context.Context, n *node, o options, e evaluation) (*report
 		return nil, err
 	}
 	out, err := n.cerberus(ctx, "eval", e.brain, "--data", file, "--json", "--quiet",
-		"--limit", fmt.Sprint(o.limit))
+		"--attest=none", "--limit", fmt.Sprint(o.limit))
 	if err != nil {
 		return nil, err
 	}

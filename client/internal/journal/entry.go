@@ -56,6 +56,8 @@ type Entry struct {
 	LostPrice typed.Amount `json:"lost_price,omitempty"`
 	// Store identifies the store with the key of a task: see [Journal.StoreID].
 	Store string `json:"store,omitempty"`
+	// Unchecked reports that a task is under the key for unchecked answers.
+	Unchecked bool `json:"unchecked,omitempty"`
 	// Sessions may still be open, and hold the account's credit.
 	Sessions []Session `json:"sessions,omitempty"`
 }

@@ -66,7 +66,7 @@ func measureClients(ctx context.Context, b *bench, f *benchfile.File) (err error
 	home := filepath.Join(b.scratch, "home")
 	var children []*child
 	for _, command := range [][]string{
-		{b.program, "pipe", "--node", n.url, "--home", home},
+		{b.program, "pipe", "--node", n.url, "--home", home, "--attest=none"},
 		{cmp.Or(os.Getenv("CERBERUS_PYTHON"), "python3"), "-c", pythonClient, b.program, n.url, home},
 		{"node", "-e", nodeClient, b.program, n.url, home},
 	} {
@@ -97,7 +97,8 @@ func measureClients(ctx context.Context, b *bench, f *benchfile.File) (err error
 	if err := measureFronts(fronts, b.asks, f); err != nil {
 		return err
 	}
-	return b.measureTables(ctx, children[1], []string{"--node", n.url, "--home", home}, f)
+	flags := []string{"--node", n.url, "--home", home, "--attest=none"}
+	return b.measureTables(ctx, children[1], flags, f)
 }
 
 // goFront returns a client in this process, with the same files as the others.
@@ -110,7 +111,7 @@ func goFront(ctx context.Context, sandbox *runtime.Runtime, url, home string) (*
 	if err != nil {
 		return nil, err
 	}
-	brain, err := c.Open(ctx, frontBrain, client.OpenOptions{})
+	brain, err := c.Open(ctx, frontBrain, client.OpenOptions{Attest: client.AttestNone})
 	return &front{name: "Go", ask: func() (reply frontReply, err error) {
 		start := time.Now()
 		r, err := brain.Ask(ctx, []byte(frontRequest))

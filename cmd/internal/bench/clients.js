@@ -3,7 +3,7 @@ const { createInterface } = require('node:readline')
 const { Client } = require('./bin/node-lib')
 
 async function main(program, node, home) {
-  const client = await Client.open({ program, node, home })
+  const client = await Client.open({ program, node, home, attest: 'none' })
   for await (const line of createInterface({ input: process.stdin })) {
     const call = JSON.parse(line)
     const start = process.hrtime.bigint()

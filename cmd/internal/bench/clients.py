@@ -8,7 +8,7 @@ import cerberus_host
 import pandas
 
 program, node, home = sys.argv[1:]
-with cerberus_host.Client(node, home=home, program=program) as shared:
+with cerberus_host.Client(node, home=home, program=program, attest="none") as shared:
     for line in sys.stdin:
         call = json.loads(line)
         if call["do"] == "ask":
@@ -18,7 +18,7 @@ with cerberus_host.Client(node, home=home, program=program) as shared:
         else:
             start = time.perf_counter_ns()
             # A new client and a file, as the command has.
-            with cerberus_host.Client(node, home=home, program=program) as client:
+            with cerberus_host.Client(node, home=home, program=program, attest="none") as client:
                 model = client.model(call["name"], exam="heart")
                 labels = model.predict(pandas.read_csv(call["file"]))
             reply = {"ns": time.perf_counter_ns() - start, "labels": list(labels)}

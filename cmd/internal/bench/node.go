@@ -147,7 +147,7 @@ func phases() []phase {
 func (b *bench) measureAsks(
 	ctx context.Context, c *client.Client, q question, f *benchfile.File,
 ) error {
-	brain, err := c.Open(ctx, q.brain, client.OpenOptions{})
+	brain, err := c.Open(ctx, q.brain, client.OpenOptions{Attest: client.AttestNone})
 	if err != nil {
 		return err
 	}

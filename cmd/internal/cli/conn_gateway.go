@@ -38,7 +38,7 @@ func (f *GatewayFlags) Add(env *Env, c *cobra.Command) {
 	f.pay.Add(c)
 	AddOutsource(c, &f.Open.Outsource)
 	c.Flags().Lookup("max-price").Usage = "price limit per question (default: allowance, or budget)"
-	f.attest.Add(c, "", " (default: wait if available)")
+	f.attest.Add(c, "", " (default: wait, or else rerun)")
 	c.Flags().StringVar(&f.Open.Key, "key", client.DefaultKey, "name of the secret key")
 	env.AddRegions(c, &f.Open.Regions)
 	AddGuestTime(c, &f.Open.GuestTime)

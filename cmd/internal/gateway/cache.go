@@ -47,7 +47,8 @@ func (g *Gateway) CachedRows(ctx context.Context, t Table, cache Cache) (*Cached
 	t.Language = cmp.Or(t.Language, g.options.Language)
 
 	spec := job.NewSpec(b, g.options.Open, abi.SumDigest(t.Data), t.cacheOptions()...)
-	entry, warning, err := job.KeysOf(g.client).OpenJob(ctx, cache.Dir, spec, cache.OnWait)
+	keys := job.KeysOf(g.client)
+	entry, warning, err := keys.OpenJob(ctx, cache.Dir, spec, cache.OnWait)
 	if damaged, ok := errors.AsType[*job.DamagedError](err); ok {
 		return nil, &Error{
 			Kind: KindFailure, Code: CodeCacheDamaged, Text: damaged.Error(), causes: []error{err},
@@ -58,6 +59,11 @@ func (g *Gateway) CachedRows(ctx context.Context, t Table, cache Cache) (*Cached
 		return nil, err
 	}
 	defer entry.Close()
+
+	if !b.Sealed() && spec.Safeguards().Checks() && slices.ContainsFunc(entry.Rows, isUnchecked) {
+		warning = "an earlier release has answered some of these rows without a proof or a rerun; " +
+			"to ask all rows again, remove " + keys.Name(spec).String() + ".* from " + cache.Dir
+	}
 
 	result := &CachedSheet{Cached: len(entry.Rows)}
 	if !entry.Finished() {
@@ -75,6 +81,14 @@ func (g *Gateway) CachedRows(ctx context.Context, t Table, cache Cache) (*Cached
 	result.Rows = append([]json.RawMessage{}, entry.Rows...)
 	result.Refused = entry.Refused
 	return result, err
+}
+
+// isUnchecked reports whether a stored [Row] has an answer that was not checked.
+func isUnchecked(stored json.RawMessage) bool {
+	var row struct {
+		Proof Proof `json:"proof"`
+	}
+	return json.Unmarshal(stored, &row) == nil && row.Proof.State == ProofNone
 }
 
 // openModule returns the Brain with the given module, or else the current version. A Brain that is

@@ -1,10 +1,13 @@
 package gateway_test
 
 import (
+	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"math"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -124,4 +127,41 @@ func TestCacheServesOnlyTheSameJob(t *testing.T) {
 	r.install(1, squares(t, "2"), nil)
 	ask("another version", rows, 0, "2", 4)
 	r.wantSpent(g, "0.2")
+}
+
+// Releases up to 0.8.0 stored unchecked answers under the name of the default mode.
+func TestCacheWarnsOfUncheckedRows(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "1"})
+	rows := gateway.Table{Name: "squares", Data: []byte("text\nab\n")}
+	cache := gateway.Cache{Dir: t.TempDir(), OnWait: func() {}}
+
+	_, err := g.CachedRows(t.Context(), rows, cache)
+	r.check(err)
+	sheet, err := g.CachedRows(t.Context(), rows, cache)
+	r.check(err)
+	if sheet.Cached != 1 || len(sheet.Warnings) > 0 {
+		t.Fatalf("checked rows: %d are cached, with the warnings %q", sheet.Cached, sheet.Warnings)
+	}
+
+	files, err := filepath.Glob(filepath.Join(cache.Dir, "*.scores"))
+	r.check(err)
+	r.check(os.Remove(files[0]))
+	name, err := hex.DecodeString(strings.TrimSuffix(filepath.Base(files[0]), ".scores"))
+	r.check(err)
+
+	entry, err := job.KeysOf(r.user).Open(t.Context(), cache.Dir, job.Name(name), cache.OnWait)
+	r.check(err)
+	entry.RowBytes = 1 << 10
+	unchecked := bytes.ReplaceAll(sheet.Rows[0], []byte(`"rerun"`), []byte(`"none"`))
+	r.check(entry.Append(job.Result{Rows: []json.RawMessage{unchecked}}))
+	r.check(entry.Finish())
+	entry.Close()
+
+	sheet, err = g.CachedRows(t.Context(), rows, cache)
+	r.check(err)
+	if sheet.Cached != 1 || !strings.Contains(strings.Join(sheet.Warnings, ""), "without a proof") {
+		t.Errorf("unchecked rows: %d are cached, with the warnings %q", sheet.Cached, sheet.Warnings)
+	}
 }

@@ -11,6 +11,9 @@ import (
 //go:embed proof.json
 var proofWords []byte
 
+// ProofNone is the [Proof.State] of an unchecked answer.
+const ProofNone = "none"
+
 // Proof says in plain English how an answer was checked.
 type Proof struct {
 	// State is proven, operator or trial for a verified proof, depending on who could forge it; rerun
@@ -45,7 +48,7 @@ func ProofOf(a client.Attestation) Proof {
 	case a.State == client.AttestationMembers:
 		state = "member"
 	case a.State != client.AttestationVerified:
-		return Proof{"none", "Not proven. This computer checked no proof, so you have to trust that " +
+		return Proof{ProofNone, "Not proven. This computer checked no proof, so you have to trust that " +
 			"the node ran this Brain. It still could not read your question."}
 	case a.Kind == "development":
 		state = "trial"

@@ -81,7 +81,7 @@ func (s Set) Stored(record *Set) Set {
 
 // Merge returns the safeguards that hold for the results of s and of other together.
 func (s Set) Merge(other Set) Set {
-	if !checksFirst(other.Attest) {
+	if !other.Checks() {
 		s.Attest = other.Attest
 	}
 	s.Development = s.Development || other.Development
@@ -98,9 +98,10 @@ func (s Set) Merge(other Set) Set {
 	return s
 }
 
-// checksFirst reports whether a mode checks an answer before it is decrypted, if it can be checked.
-func checksFirst(mode client.AttestMode) bool {
-	return mode != client.AttestNone && mode != client.AttestLater
+// Checks reports whether an answer is checked before it is decrypted. For the default of releases
+// up to 0.8.0 that depended on the node, so only their answers themselves can tell.
+func (s Set) Checks() bool {
+	return s.Attest != client.AttestNone && s.Attest != client.AttestLater
 }
 
 // Lacks returns a phrase such as "without --limit-key-use" if results with the safeguards s must
@@ -135,7 +136,7 @@ func (s Set) LacksCheck(required Set) string {
 		return "with --one-node"
 	case s.Development && !required.Development:
 		return "with --allow-development-setup"
-	case !checksFirst(s.Attest) && checksFirst(required.Attest):
+	case !s.Checks() && required.Checks():
 		return "with --attest=" + string(s.Attest)
 	}
 	return ""

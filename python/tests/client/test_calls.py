@@ -63,7 +63,7 @@ class CallTest(Case):
     def test_ask(self):
         """An answer is frozen, and can be pickled."""
         answer = self.client.ask("sentiment", JOY)
-        self.assertEqual((answer.label, answer.proof.state, answer.price), ("positive", "none", 0))
+        self.assertEqual((answer.label, answer.proof.state, answer.price), ("positive", "rerun", 0))
         self.assertGreater(answer.numbers["confidence"], 0.8)
         self.assertEqual(pickle.loads(pickle.dumps(answer)), answer)
         self.assertRegex(repr(answer), r"^Answer\(label='positive', numbers=\{'confidence': 0\.8")
@@ -93,7 +93,7 @@ class CallTest(Case):
         """Rows share a task, and a refused one raises or is coerced."""
         answers = self.client.rows("medical", PATIENTS)
         self.assertEqual(len({answer.task for answer in answers}), 1)
-        self.assertEqual(answers[0].proof.raw["state"], "none")
+        self.assertEqual(answers[0].proof.raw["state"], "rerun")
         self.assertEqual(answers[0].public_arguments, {"exam": "heart"})
         rows = [PATIENTS[0], {"exam": "heart", "age": 400}, {"exam": "heart", "age": math.inf}]
         error = self.raises(cerberus.RowError, "number_range", self.client.rows, "medical", rows)

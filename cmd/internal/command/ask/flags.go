@@ -51,7 +51,7 @@ func (f *askFlags) add(env *cli.Env, c *cobra.Command) {
 	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
 	env.AddRegions(c, &f.Regions)
 	cli.AddGuestTime(c, &f.GuestTime)
-	f.attest.Add(c, "", " (default: wait if available)")
+	f.attest.Add(c, "", " (default: wait, or else rerun)")
 	f.rows.Add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
 		"do not wait; get the answer with \"cerberus tasks result\"")

@@ -101,7 +101,7 @@ func NewEval(env *cli.Env) *cobra.Command {
 	cli.AddOutsource(c, &opts.Outsource)
 	env.AddRegions(c, &opts.Regions)
 	cli.AddGuestTime(c, &opts.GuestTime)
-	attest.Add(c, "", " (default: none; later or rerun if the Brain needs it)")
+	attest.Add(c, "", " (default: rerun, or wait if the price needs a proof)")
 	env.AddDevelopment(c)
 	return c
 }
@@ -147,8 +147,8 @@ func eval(
 	return errors.Join(err, f.Unanswered(len(report.Refused), len(table.List)))
 }
 
-// defaultAttestMode returns the default of --attest. It asks for no proof unless the Brain's price
-// is paid on one, and does not wait for it then. A Brain without proofs is rerun.
+// defaultAttestMode returns the default of --attest. A rerun spares the cluster a proof for each
+// row, unless the Brain's price is paid on one.
 func defaultAttestMode(
 	ctx context.Context, conn *cli.Conn, ref string,
 ) (client.AttestMode, error) {
@@ -158,10 +158,8 @@ func defaultAttestMode(
 		return "", err
 	case brain.Sealed(): // eval refuses it for want of the model
 		return client.AttestDefault, nil
-	case brain.Manifest().NeedsRerun():
+	case brain.Manifest().NeedsRerun() || brain.Price() == "":
 		return client.AttestRerun, nil
-	case brain.Price() == "":
-		return client.AttestNone, nil
 	}
 
 	n, err := conn.Network(ctx)
@@ -169,7 +167,7 @@ func defaultAttestMode(
 		return "", err
 	}
 	if n.GetTerms().GetPaidOn() == cerberusv1.PaidOn_PAID_ON_PROOF {
-		return client.AttestLater, nil
+		return client.AttestDefault, nil
 	}
-	return client.AttestNone, nil
+	return client.AttestRerun, nil
 }

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
 	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
@@ -65,6 +66,10 @@ func (m *model) checkStored(r *scorev1.Result, required safeguard.Set) error {
 	}
 
 	lack := stored.Lacks(required)
+	if lack == "" && r.GetCheck() == gateway.ProofNone && required.Checks() {
+		// Releases up to 0.8.0 checked nothing by default if the node offered no proof.
+		lack = "without a proof or a rerun"
+	}
 	if lack == "" {
 		return nil
 	}

@@ -68,6 +68,25 @@ func checkReleasedResults(t *testing.T, m *model) {
 	}
 }
 
+// Releases up to 0.8.0 recorded their default as the mode of answers that they had not checked.
+func TestUncheckedReplyOfADefaultIsWithheld(t *testing.T) {
+	replay := func(check string, mode client.AttestMode) error {
+		r := &scorev1.Result{Check: check}
+		r.ProtoReflect().SetUnknown(encodeSafeguards(safeguard.Set{}))
+		return new(model).checkStored(r, safeguard.Set{Attest: mode})
+	}
+
+	if err := replay("none", client.AttestDefault); err == nil {
+		t.Error("a server that checks has replayed an unchecked answer")
+	}
+	if err := replay("none", client.AttestNone); err != nil {
+		t.Errorf("with --attest=none: %v", err)
+	}
+	if err := replay("rerun", client.AttestDefault); err != nil {
+		t.Errorf("a checked answer: %v", err)
+	}
+}
+
 func FuzzTakeSafeguards(f *testing.F) {
 	f.Add(encodeSafeguards(safeguard.Set{OneNode: true, Signers: []abi.Address{{1}}}))
 	f.Add([]byte("\xc2\x3e\x02{}\xc8\x3e\x01"))

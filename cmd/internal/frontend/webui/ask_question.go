@@ -62,7 +62,9 @@ func (s *Server) question(name string, q question) *job {
 		ctx = client.WithEvents(ctx, func(e client.Event) {
 			update(func(q *question) { q.steps.event(e, s.guard.now().Sub(begun)) })
 		})
-		b, result, err := s.answer(ctx, name, q)
+		b, result, err := s.answer(ctx, name, q, func(b *client.Brain) {
+			update(func(q *question) { q.steps.rerun = b.Attest() == client.AttestRerun })
+		})
 		update(func(q *question) {
 			q.steps.end(s.guard.now().Sub(begun))
 			q.brain, q.result, q.err = b, result, err
@@ -81,12 +83,13 @@ func rest(b *client.Brain) {
 
 // answer asks the version of the Brain that the form was for, at the price that it showed.
 func (s *Server) answer(
-	ctx context.Context, name string, q question,
+	ctx context.Context, name string, q question, onOpen func(*client.Brain),
 ) (*client.Brain, *client.Result, error) {
 	b, err := s.open(ctx, name)
 	if err != nil {
 		return nil, nil, err
 	}
+	onOpen(b)
 	defer s.memory.allow(b, false)()
 	a, err := s.gateway().Ask(ctx, gateway.Question{
 		Name: name, Module: cmp.Or(q.values.text["module"], "an unknown version"), Request: q.request,
@@ -152,7 +155,7 @@ const (
 type steps struct {
 	// language reports a language Brain, which has only stepEncrypt and stepCompute.
 	language bool
-	// rerun reports a Brain that is checked by a rerun, which has no stepProve.
+	// rerun reports a question that is checked by a rerun, which has no stepProve.
 	rerun bool
 	// sealed reports a sealed Brain, which has no stepProve either.
 	sealed bool

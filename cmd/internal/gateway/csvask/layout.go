@@ -84,6 +84,12 @@ func (l *Layout) trailing() []string {
 	return slices.Concat(names, []string{"attestation", "refused"}, optional, each)
 }
 
+// AttestationColumn returns the index of the column "attestation" in [Layout.Names].
+func (l *Layout) AttestationColumn() int {
+	trailing := l.trailing()
+	return len(l.Names()) - len(trailing) + slices.Index(trailing, "attestation")
+}
+
 // eachError returns the cells of [Layout.EachBounded], which are the last ones.
 func (l *Layout) eachError(cell func(number string) string) (cells []string) {
 	for _, name := range l.Numbers {

@@ -84,3 +84,27 @@ func TestReleasedOutputContinuesWithAWarning(t *testing.T) {
 		t.Errorf("with a required signer: got %q", got)
 	}
 }
+
+// Releases up to 0.8.0 recorded their default as the mode of answers that they had not checked.
+func TestUncheckedRowsOfADefaultGetAWarning(t *testing.T) {
+	for _, name := range []string{"a.csv", "a.tsv", "a.jsonl", "a.parquet"} {
+		for _, state := range []string{client.AttestationRerun, client.AttestationNone} {
+			path := filepath.Join(t.TempDir(), name)
+			f := extend(t, path, 1)
+
+			result := &client.Result{Attestation: client.Attestation{State: state}}
+			err := f.Append([]csvask.Answer{{Row: row(1), Result: result}})
+			if err := errors.Join(err, f.Close(false)); err != nil {
+				t.Fatal(err)
+			}
+
+			got := continueWith(t, path, safeguard.Set{}, 0)
+			if strings.Contains(got, "without a proof or a rerun") != (state == client.AttestationNone) {
+				t.Errorf("%s with the attestation %s: got %q", name, state, got)
+			}
+			if got := continueWith(t, path, safeguard.Set{Attest: client.AttestNone}, 0); got != "" {
+				t.Errorf("%s, continued without a check: got %q", name, got)
+			}
+		}
+	}
+}
