@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -46,6 +47,9 @@ type Result struct {
 	Timings         Timings           `json:"timings_ms"`
 	// Version is the author's name for the module, from its manifest.
 	Version string `json:"version,omitempty"`
+	// ClientOnly names the parts of the answer that depend on no decrypted value, and that Attestation
+	// therefore does not cover. It is nil if none are known; see [Brain.ClientOnly].
+	ClientOnly *about.ClientOnly `json:"client_only,omitempty"`
 	// Precision is nil unless the Brain is sealed or declares its own error, or the answer was
 	// verified or rerun by the call that asked for it.
 	Precision *Precision `json:"precision,omitempty"`

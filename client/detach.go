@@ -172,6 +172,7 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 	r := &Result{
 		Brain: b.name, Module: b.module, PublicArguments: argsMap(args), Work: squeeze.Work(d.plan),
 		Attestation: Attestation{State: AttestationNone}, Version: b.manifest.Version,
+		ClientOnly: b.clientOnlyFor(args),
 	}
 	if b.manifest.Bootstraps() {
 		r.Notices = []string{uncheckedNotice}

@@ -72,6 +72,7 @@ func (b *Brain) runTask(
 	t.Result = Result{
 		Brain: b.name, Module: b.module, Attestation: Attestation{State: AttestationNone},
 		PublicArguments: argsMap(args), Work: squeeze.Work(d.plan), Version: b.manifest.Version,
+		ClientOnly: b.clientOnlyFor(args),
 	}
 	t.watch.Lap(&t.Timings.Encode)
 

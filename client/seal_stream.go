@@ -190,7 +190,7 @@ func (s *sealedStream) result(outcome *exchange.Outcome) Result {
 
 	return Result{
 		Brain: b.name, Module: b.module, Version: b.manifest.Version, PublicArguments: argsMap(nil),
-		RenewsKeys: new(b.RenewsKeys()), Protocol: protocol,
+		RenewsKeys: new(b.RenewsKeys()), Protocol: protocol, ClientOnly: b.clientOnlyFor(nil),
 		Attestation: Attestation{
 			State: AttestationMembers, Members: outcome.Signers, Signer: outcome.Required,
 		},

@@ -40,6 +40,12 @@ export interface Match {
   module: string
 }
 
+/** The parts of an answer that the client computes alone, so that no proof covers them. */
+export interface ClientOnly {
+  numbers?: string[]
+  label?: boolean
+}
+
 /** A Brain's description, checked against the digest of its module. */
 export interface Description extends Match {
   version: string
@@ -51,6 +57,8 @@ export interface Description extends Match {
   classes: string[]
   /** The declared names of the answer's numbers. */
   numbers: string[]
+  /** The parts that the client computes alone for some or all requests. */
+  client_only?: ClientOnly
   calibrated: boolean
   /** The groups of inputs that a sealed Brain gives as reasons. */
   reasons?: string[]
@@ -131,6 +139,8 @@ export interface Result {
   label_name?: string
   not_for?: string
   proof: Proof
+  /** The parts of the answer that `proof` does not cover. */
+  client_only?: ClientOnly
   attestation: {
     state: Open<'verified' | 'rerun' | 'unverified' | 'members' | 'none'>
     /** How many nodes signed the answer of a sealed Brain. */

@@ -38,6 +38,7 @@ from cerberus_host._results import (
     Reply,
     Screening,
     read_answer,
+    read_client_only,
     read_partial,
     read_proof,
     read_screening,
@@ -347,7 +348,8 @@ class Client(CertificateCalls):
 
     def describe(self, name: str) -> Description:
         """Return a Brain's texts, price, inputs and outputs, or a list's key columns."""
-        return Description._read(self._call("describe", name=name, language=self._language))
+        described = self._call("describe", name=name, language=self._language)
+        return Description._read(described, client_only=read_client_only(described))
 
     def search(self, library: str, question: str) -> Found:
         """Return the passages of a library that fit a question, which no node sees."""

@@ -81,13 +81,27 @@ class Explanation(Result):
 
 
 @dataclass(frozen=True, kw_only=True)
+class ClientOnly(Result):
+    """The parts of an answer that the client computes alone, so that no proof covers them."""
+
+    numbers: tuple[str, ...] = ()
+    label: bool = False
+
+
+def read_client_only(data: Mapping[str, Any]) -> ClientOnly | None:
+    """Return the parts that the client computes alone, of an answer or a description."""
+    parts = data.get("client_only")
+    return ClientOnly._read(parts) if parts else None
+
+
+@dataclass(frozen=True, kw_only=True)
 class Answer(Result):
     """A decrypted answer. Nodes could read only the `public_arguments` of its request.
 
     A sealed list answers the label "listed", "alike" or "not listed", and its `entries`.
     `controls` is the number of controls that were checked in the answer's table, of which at least
     `distinct_controls` were different rows. `renews_keys` is as in `Match`. `protocol` is "ckks" or
-    "garbled" for a sealed Brain, and otherwise empty.
+    "garbled" for a sealed Brain, and otherwise empty. `proof` does not cover `client_only`.
     """
 
     label: str | None = None
@@ -110,6 +124,7 @@ class Answer(Result):
     distinct_controls: int = field(default=0, repr=False)
     renews_keys: bool | None = field(default=None, repr=False)
     protocol: str = field(default="", repr=False)
+    client_only: ClientOnly | None = field(default=None, repr=False)
 
     @property
     def stated_errors(self) -> Mapping[str, float]:
@@ -126,6 +141,7 @@ def read_answer(data: Mapping[str, Any]) -> Answer:
         extra = {"entries": read_entries(data["answers"][0]), "price": read_cost(data)}
     if why := data.get("why"):
         extra["why"] = Explanation._read(why, reasons=tuple(map(Reason._read, why["reasons"])))
+    extra["client_only"] = read_client_only(data)
     return Answer._read(data, label=label, numbers=numbers, proof=read_proof(data), **extra)
 
 
@@ -241,6 +257,7 @@ class Description(Match):
     variants: tuple[Mapping[str, Any], ...] = field(default=(), repr=False)
     schema: Mapping[str, Any] = field(default_factory=dict, repr=False)
     example: Mapping[str, Any] | None = field(default=None, repr=False)
+    client_only: ClientOnly | None = field(default=None, repr=False)
 
 
 @dataclass(frozen=True, kw_only=True)

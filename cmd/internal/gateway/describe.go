@@ -35,6 +35,8 @@ type Description struct {
 	Classes []string `json:"classes"`
 	// Numbers are the numbers of an answer, if the manifest declares them.
 	Numbers []string `json:"numbers"`
+	// ClientOnly is [client.Brain.ClientOnly].
+	ClientOnly *about.ClientOnly `json:"client_only,omitempty"`
 	// Calibrated is the author's claim that an answer's confidence is a probability.
 	Calibrated bool `json:"calibrated"`
 	// Reasons names the groups of inputs that a sealed Brain gives as reasons.
@@ -92,6 +94,7 @@ func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description
 	out := newDescription(d.Manifest(), words, d.About(""))
 	out.Name, out.Module, out.Price = d.Name(), d.Module().String(), listedPrice(d.Record())
 	out.Reasons = d.ReasonGroups()
+	out.ClientOnly = d.ClientOnly()
 	out.RenewsKeys = RenewsKeys(d)
 	out.GarbledBytes = d.GarbledBytes()
 	g.addTerms(ctx, out)

@@ -72,8 +72,8 @@ func printResult(env *cli.Env, r *client.Result, text, precision string) error {
 			costLine(r.Cost, r.Task))
 	}
 
-	err := env.Printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
-		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
+	err := env.Printf("%s\n%s%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
+		clientOnlyLine(r), r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,12 @@ func printResult(env *cli.Env, r *client.Result, text, precision string) error {
 
 // briefAttestation says how an answer was checked, and adds a line only if the user should act.
 func briefAttestation(r *client.Result) string {
-	text := "  computed on encrypted data; attestation: " + r.Attestation.String() + "\n"
+	text := "  "
+	if r.ClientOnly != nil {
+		text = clientOnlyLine(r) + "  the rest was "
+	}
+
+	text += "computed on encrypted data; attestation: " + r.Attestation.String() + "\n"
 	if p := r.Precision; p != nil && p.Formula != "" {
 		text += spotCheckLine(p)
 	}
@@ -109,6 +114,17 @@ func briefAttestation(r *client.Result) string {
 		text += attestationLine(&short)
 	}
 	return text
+}
+
+// clientOnlyNotice precedes the parts of an answer that depend on no decrypted value.
+const clientOnlyNotice = "computed by the client alone, and not attested: "
+
+// clientOnlyLine names the parts of an answer that its attestation does not cover, if any.
+func clientOnlyLine(r *client.Result) string {
+	if r.ClientOnly == nil {
+		return ""
+	}
+	return "  " + clientOnlyNotice + display.ClientOnly(r.ClientOnly) + "\n"
 }
 
 // resultNotices returns the lines of a result's notices, except that about its label, which is

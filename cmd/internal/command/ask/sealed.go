@@ -28,7 +28,8 @@ func modelName(b *client.Brain) string {
 
 // printSealedResult prints a sealed Brain's result with its formatted answer.
 func printSealedResult(env *cli.Env, r *client.Result, text string) error {
-	text += "\n" + resultNotices(r) + "  attestation: " + r.Attestation.String() + "\n"
+	text += "\n" + resultNotices(r) + clientOnlyLine(r)
+	text += "  attestation: " + r.Attestation.String() + "\n"
 	switch a := r.Attestation; {
 	case !a.Signer.IsZero():
 		text += "  signed by " + a.Signer.String() + ", as you required\n"

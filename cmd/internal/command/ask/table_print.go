@@ -58,6 +58,9 @@ func printRow(env *cli.Env, brain *client.Brain, a csvask.Answer) error {
 	if a.Reasons != nil {
 		text += mainReasons(a.Result)
 	}
+	if a.ClientOnly != nil && env.Terminal() { // Elsewhere, the table's last notices say so.
+		checked += ", except for " + display.ClientOnly(a.ClientOnly)
+	}
 	if note := a.Precision.LabelNotice(); note != "" {
 		checked += "; " + note
 	}

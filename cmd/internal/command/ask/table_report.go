@@ -39,6 +39,10 @@ func (t *tableRun) finish(sink scoring.Sink, sheet *gateway.Sheet, err error) er
 		}
 	}
 
+	if parts := t.Brain.ClientOnly(); parts != nil && p.Rows > p.Refused {
+		notice(clientOnlyNotice + display.ClientOnly(parts))
+	}
+
 	if t.Brain.Sealed() && p.Rows > p.Refused {
 		if !t.WasFinished() {
 			notice(protocolsText(t.Protocols(), t.Brain.GarbledBytes()))

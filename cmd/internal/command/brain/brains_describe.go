@@ -35,15 +35,16 @@ func describeBrain(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string
 		return env.PrintJSON(struct {
 			*abi.Manifest
 
-			About        about.Words   `json:"about"`
-			Price        string        `json:"price,omitempty"`
-			Module       abi.Digest    `json:"module"`
-			Quota        *client.Quota `json:"quota,omitempty"`
-			RenewsKeys   *bool         `json:"renews_keys,omitempty"`
-			GarbledBytes int           `json:"garbled_bytes,omitempty"`
+			About        about.Words       `json:"about"`
+			Price        string            `json:"price,omitempty"`
+			Module       abi.Digest        `json:"module"`
+			Quota        *client.Quota     `json:"quota,omitempty"`
+			RenewsKeys   *bool             `json:"renews_keys,omitempty"`
+			GarbledBytes int               `json:"garbled_bytes,omitempty"`
+			ClientOnly   *about.ClientOnly `json:"client_only,omitempty"`
 		}{
 			brain.Manifest(), words, brain.Price(), brain.Module(), quota, gateway.RenewsKeys(brain),
-			brain.GarbledBytes(),
+			brain.GarbledBytes(), brain.ClientOnly(),
 		})
 	}
 
@@ -63,8 +64,11 @@ func describeBrain(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string
 	}
 
 	var terms string
+	if parts := brain.ClientOnly(); parts != nil {
+		terms = "  client   computes alone, so no attestation covers: " + display.ClientOnly(parts) + "\n"
+	}
 	if brain.Sealed() {
-		terms = fmt.Sprintf("  sealed   the model stays with the members in `cerberus seal show %s`\n"+
+		terms += fmt.Sprintf("  sealed   the model stays with the members in `cerberus seal show %s`\n"+
 			"  module   %s\n", display.Plain(brain.Name()), brain.Module())
 		terms += "  keys     " + gateway.RenewalText(brain.RenewsKeys()) + "\n"
 	}

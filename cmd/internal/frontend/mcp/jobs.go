@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -42,6 +43,8 @@ type description struct {
 	Calibrated   bool     `json:"calibrated"`
 	Schema       any      `json:"schema"`
 	Example      any      `json:"example"`
+
+	ClientOnly *about.ClientOnly `json:"client_only,omitempty"`
 }
 
 // answer is the untrusted part of ask's result.
@@ -53,6 +56,8 @@ type answer struct {
 	Notices   []string            `json:"notices,omitempty"`
 	Why       *client.Explanation `json:"why,omitempty"`
 	WhyError  string              `json:"why_error,omitempty"`
+
+	ClientOnly *about.ClientOnly `json:"client_only,omitempty"`
 }
 
 // passage is an entry of search's result.
@@ -107,7 +112,7 @@ func (s *server) describe(a arguments) (job, error) {
 			Untrusted: description{
 				Name: d.Name, Version: d.Version, Title: d.Title, Summary: d.Summary, NotFor: d.NotFor,
 				PublicFields: d.PublicFields, Classes: d.Classes, Numbers: d.Numbers,
-				Calibrated: d.Calibrated, Schema: d.Schema, Example: d.Example,
+				Calibrated: d.Calibrated, Schema: d.Schema, Example: d.Example, ClientOnly: d.ClientOnly,
 			},
 		}.withRenewal(d.RenewsKeys), nil
 	}, "describe", a.Name), nil
@@ -212,7 +217,9 @@ func answered(a *gateway.Answer) reply {
 	if a.Why != nil {
 		a.Why.Reasons = a.Why.Top()
 	}
-	r.Untrusted = answer{a.Answer, a.LabelName, a.NotFor, inClear, a.Notices, a.Why, a.WhyError}
+	r.Untrusted = answer{
+		a.Answer, a.LabelName, a.NotFor, inClear, a.Notices, a.Why, a.WhyError, a.ClientOnly,
+	}
 	sealed := a.Attestation.State == client.AttestationMembers
 	switch p := a.Precision; {
 	case p == nil:
@@ -230,6 +237,10 @@ func answered(a *gateway.Answer) reply {
 		r.Advice = "The proof is not precise enough to rule out that the node changed this label."
 	case p.Label == client.LabelDiffers:
 		r.Advice = "The noise of encryption changed this label: without it the Brain gives another."
+	}
+	if a.ClientOnly != nil {
+		r.Advice = strings.TrimSpace(r.Advice + " The client alone computed the parts in client_only, " +
+			"so proof does not cover them.")
 	}
 	if a.OnlyGarbles {
 		r.Advice = strings.TrimSpace(r.Advice + " No key was used: " + gateway.GarbledAdvice + ".")

@@ -45,6 +45,7 @@ func (m *model) resultBytes(why bool) int {
 	if m.recordedModule != nil {
 		size += quoteBytes
 	}
+	size += proto.Size(&scorev1.Result{ClientOnly: clientOnly(m.ClientOnly)})
 
 	// A classifier that declares no numbers usually has one for each class, and a confidence.
 	names, unknown := m.Numbers, 0

@@ -11,6 +11,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
@@ -282,6 +283,13 @@ func rowError(err error, retryable bool) *scorev1.RowError {
 	}
 }
 
+func clientOnly(parts *about.ClientOnly) *scorev1.ClientOnly {
+	if parts == nil {
+		return nil
+	}
+	return &scorev1.ClientOnly{Scores: parts.Numbers, Label: parts.Label}
+}
+
 // result converts the answer to a row.
 func (c call) result(ctx context.Context, row client.RowAnswer) *scorev1.Result {
 	r := row.Result
@@ -289,6 +297,7 @@ func (c call) result(ctx context.Context, row client.RowAnswer) *scorev1.Result 
 		Label: cmp.Or(r.Answer.Label, r.Answer.Text), Scores: make(map[string]float64),
 		Notices: r.Notices, Version: r.Version, Module: r.Module.String(),
 		Check: gateway.ProofOf(r.Attestation).State, RenewsKeys: c.model.RenewsKeys, Protocol: r.Protocol,
+		ClientOnly: clientOnly(r.ClientOnly),
 	}
 	if !c.model.Sealed {
 		out.Task = r.Task

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/english"
@@ -33,6 +34,8 @@ type answerView struct {
 	CoinToss         bool
 	// Proof selects the text that explains how the answer was verified.
 	Proof string
+	// Alone is nil unless this computer alone has computed a part of the answer.
+	Alone *clientOnlyView
 	// Doubt is the key of a warning about the label, or empty.
 	Doubt string
 	// Missing names the inputs that were not given, and Notices has the client's other warnings.
@@ -47,6 +50,25 @@ type numberView struct{ name, Label, Value, Unit string }
 
 type readableView struct{ Label, Value string }
 
+// clientOnlyView is [about.ClientOnly] with the display names of its numbers.
+type clientOnlyView struct {
+	Label   bool
+	Numbers []string
+}
+
+func viewClientOnly(words about.Words, parts *about.ClientOnly) *clientOnlyView {
+	if parts == nil {
+		return nil
+	}
+
+	v := &clientOnlyView{Label: parts.Label}
+	for _, name := range parts.Numbers {
+		label, _ := words.Quantity(name)
+		v.Numbers = append(v.Numbers, label)
+	}
+	return v
+}
+
 // Answer returns the answer in a language; nil if there is none.
 func (q question) Answer(lang string) *answerView {
 	if q.result == nil {
@@ -59,7 +81,7 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	words, m := b.About(lang), b.Manifest()
 	v := &answerView{
 		Result: r, Title: words.Title, NotFor: words.NotFor, Text: r.Answer.Text,
-		Proof: gateway.ProofOf(r.Attestation).State,
+		Proof: gateway.ProofOf(r.Attestation).State, Alone: viewClientOnly(words, r.ClientOnly),
 	}
 	if r.Answer.Label != "" {
 		v.Label = words.Named(r.Answer.Label)

@@ -1,8 +1,10 @@
 package webui
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
@@ -22,4 +24,17 @@ func TestPageStatesOwnError(t *testing.T) {
 
 	result.Precision.Borderline = false
 	wantText(t, v.rendered("answer", viewAnswer(b, result, "en")), "--attest=rerun")
+}
+
+func TestPageSaysWhatTheClientComputed(t *testing.T) {
+	v, b := newVisitor(t), clinic(t)
+	result := &client.Result{Attestation: client.Attestation{State: client.AttestationVerified}}
+	wantText(t, v.rendered("answer", viewAnswer(b, result, "en")), "!alone")
+
+	result.ClientOnly = &about.ClientOnly{Label: true, Numbers: []string{"<i>share"}}
+	page := v.rendered("answer", viewAnswer(b, result, "en"))
+	wantText(t, page, "This computer alone computed", "does not cover it: the label, ")
+	if strings.Contains(page, "<i>share") {
+		t.Errorf("a name became markup: %s", page)
+	}
 }

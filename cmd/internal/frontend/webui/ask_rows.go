@@ -121,6 +121,8 @@ type rowsView struct {
 	// NotFor and Proofs are the Brain's limits and the kinds of proof, once for all rows.
 	NotFor string
 	Proofs []string
+	// Alone is nil unless this computer alone computes a part of the answers.
+	Alone *clientOnlyView
 	// Left is about how long the rest takes; empty before the first answer.
 	Left string
 	// Numbers are the headings of the columns for the answers' numbers, such as one for each class.
@@ -200,6 +202,7 @@ func (q question) Rows(lang string) *rowsView {
 		v.Numbers = append(v.Numbers, label)
 	}
 	v.NotFor = q.limits(lang)
+	v.Alone = viewClientOnly(words, q.brain.ClientOnly())
 	if len(q.table.answers) == v.Total || q.err != nil {
 		v.Histogram = q.histogram(lang, names, v.Numbers)
 	}

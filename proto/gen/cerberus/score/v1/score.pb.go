@@ -149,7 +149,9 @@ type Model struct {
 	// even yes-or-no decisions that reach the nodes can reveal the key, and all rows sent under it.
 	RenewsKeys *bool `protobuf:"varint,14,opt,name=renews_keys,json=renewsKeys,proto3,oneof" json:"renews_keys,omitempty"`
 	// The download for one garbled row, or 0 if the model offers none.
-	GarbledBytes  uint32 `protobuf:"varint,15,opt,name=garbled_bytes,json=garbledBytes,proto3" json:"garbled_bytes,omitempty"`
+	GarbledBytes uint32 `protobuf:"varint,15,opt,name=garbled_bytes,json=garbledBytes,proto3" json:"garbled_bytes,omitempty"`
+	// The parts that the server computes alone for some or all rows; absent if none are known.
+	ClientOnly    *ClientOnly `protobuf:"bytes,16,opt,name=client_only,json=clientOnly,proto3" json:"client_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -289,6 +291,68 @@ func (x *Model) GetGarbledBytes() uint32 {
 	return 0
 }
 
+func (x *Model) GetClientOnly() *ClientOnly {
+	if x != nil {
+		return x.ClientOnly
+	}
+	return nil
+}
+
+// The parts of an answer that depend on no decrypted value. The server, as the cluster's client,
+// computes them from the plain row, so no proof, rerun or signature covers them.
+type ClientOnly struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Keys of the scores of a Result.
+	Scores        []string `protobuf:"bytes,1,rep,name=scores,proto3" json:"scores,omitempty"`
+	Label         bool     `protobuf:"varint,2,opt,name=label,proto3" json:"label,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClientOnly) Reset() {
+	*x = ClientOnly{}
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClientOnly) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClientOnly) ProtoMessage() {}
+
+func (x *ClientOnly) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClientOnly.ProtoReflect.Descriptor instead.
+func (*ClientOnly) Descriptor() ([]byte, []int) {
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ClientOnly) GetScores() []string {
+	if x != nil {
+		return x.Scores
+	}
+	return nil
+}
+
+func (x *ClientOnly) GetLabel() bool {
+	if x != nil {
+		return x.Label
+	}
+	return false
+}
+
 type ScoreRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The model's name. It may be empty if only one is served.
@@ -304,7 +368,7 @@ type ScoreRequest struct {
 
 func (x *ScoreRequest) Reset() {
 	*x = ScoreRequest{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[3]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -316,7 +380,7 @@ func (x *ScoreRequest) String() string {
 func (*ScoreRequest) ProtoMessage() {}
 
 func (x *ScoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[3]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -329,7 +393,7 @@ func (x *ScoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScoreRequest.ProtoReflect.Descriptor instead.
 func (*ScoreRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{3}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ScoreRequest) GetModel() string {
@@ -363,7 +427,7 @@ type ScoreResponse struct {
 
 func (x *ScoreResponse) Reset() {
 	*x = ScoreResponse{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[4]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +439,7 @@ func (x *ScoreResponse) String() string {
 func (*ScoreResponse) ProtoMessage() {}
 
 func (x *ScoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[4]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +452,7 @@ func (x *ScoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScoreResponse.ProtoReflect.Descriptor instead.
 func (*ScoreResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{4}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ScoreResponse) GetResults() []*Result {
@@ -436,14 +500,16 @@ type Result struct {
 	ProofToken string `protobuf:"bytes,17,opt,name=proof_token,json=proofToken,proto3" json:"proof_token,omitempty"`
 	// The row's file below the directory of --record, such as "2027-01-05/….quote"; empty without
 	// that flag, and for an invalid or retryable row.
-	Quote         string `protobuf:"bytes,18,opt,name=quote,proto3" json:"quote,omitempty"`
+	Quote string `protobuf:"bytes,18,opt,name=quote,proto3" json:"quote,omitempty"`
+	// The parts of this answer that the check does not cover; absent if none are known.
+	ClientOnly    *ClientOnly `protobuf:"bytes,19,opt,name=client_only,json=clientOnly,proto3" json:"client_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[5]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -455,7 +521,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[5]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -468,7 +534,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{5}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Result) GetError() *RowError {
@@ -597,6 +663,13 @@ func (x *Result) GetQuote() string {
 	return ""
 }
 
+func (x *Result) GetClientOnly() *ClientOnly {
+	if x != nil {
+		return x.ClientOnly
+	}
+	return nil
+}
+
 type GetProofRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// That of a Result.
@@ -607,7 +680,7 @@ type GetProofRequest struct {
 
 func (x *GetProofRequest) Reset() {
 	*x = GetProofRequest{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +692,7 @@ func (x *GetProofRequest) String() string {
 func (*GetProofRequest) ProtoMessage() {}
 
 func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[6]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +705,7 @@ func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofRequest.ProtoReflect.Descriptor instead.
 func (*GetProofRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetProofRequest) GetProofToken() string {
@@ -655,7 +728,7 @@ type GetProofResponse struct {
 
 func (x *GetProofResponse) Reset() {
 	*x = GetProofResponse{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +740,7 @@ func (x *GetProofResponse) String() string {
 func (*GetProofResponse) ProtoMessage() {}
 
 func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[7]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +753,7 @@ func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofResponse.ProtoReflect.Descriptor instead.
 func (*GetProofResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetProofResponse) GetTask() string {
@@ -710,7 +783,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +795,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[8]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +808,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{8}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RowError) GetCode() string {
@@ -774,7 +847,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[9]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -786,7 +859,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[9]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -799,7 +872,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{9}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Explanation) GetTarget() string {
@@ -844,7 +917,7 @@ type Reason struct {
 
 func (x *Reason) Reset() {
 	*x = Reason{}
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[10]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +929,7 @@ func (x *Reason) String() string {
 func (*Reason) ProtoMessage() {}
 
 func (x *Reason) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_score_v1_score_proto_msgTypes[10]
+	mi := &file_cerberus_score_v1_score_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +942,7 @@ func (x *Reason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reason.ProtoReflect.Descriptor instead.
 func (*Reason) Descriptor() ([]byte, []int) {
-	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{10}
+	return file_cerberus_score_v1_score_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Reason) GetInput() string {
@@ -910,7 +983,7 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x10DescribeResponse\x120\n" +
 	"\x06models\x18\x01 \x03(\v2\x18.cerberus.score.v1.ModelR\x06models\x12\x1f\n" +
 	"\vbudget_left\x18\x02 \x01(\tR\n" +
-	"budgetLeft\"\xc5\x03\n" +
+	"budgetLeft\"\x85\x04\n" +
 	"\x05Model\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -928,15 +1001,21 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x05quota\x18\r \x01(\x04H\x00R\x05quota\x88\x01\x01\x12$\n" +
 	"\vrenews_keys\x18\x0e \x01(\bH\x01R\n" +
 	"renewsKeys\x88\x01\x01\x12#\n" +
-	"\rgarbled_bytes\x18\x0f \x01(\rR\fgarbledBytesB\b\n" +
+	"\rgarbled_bytes\x18\x0f \x01(\rR\fgarbledBytes\x12>\n" +
+	"\vclient_only\x18\x10 \x01(\v2\x1d.cerberus.score.v1.ClientOnlyR\n" +
+	"clientOnlyB\b\n" +
 	"\x06_quotaB\x0e\n" +
-	"\f_renews_keys\"c\n" +
+	"\f_renews_keys\":\n" +
+	"\n" +
+	"ClientOnly\x12\x16\n" +
+	"\x06scores\x18\x01 \x03(\tR\x06scores\x12\x14\n" +
+	"\x05label\x18\x02 \x01(\bR\x05label\"c\n" +
 	"\fScoreRequest\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12+\n" +
 	"\x04rows\x18\x02 \x03(\v2\x17.google.protobuf.StructR\x04rows\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\bR\x03why\"D\n" +
 	"\rScoreResponse\x123\n" +
-	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\x80\x06\n" +
+	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\xc0\x06\n" +
 	"\x06Result\x121\n" +
 	"\x05error\x18\x01 \x01(\v2\x1b.cerberus.score.v1.RowErrorR\x05error\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12=\n" +
@@ -958,7 +1037,9 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x04task\x18\x10 \x01(\tR\x04task\x12\x1f\n" +
 	"\vproof_token\x18\x11 \x01(\tR\n" +
 	"proofToken\x12\x14\n" +
-	"\x05quote\x18\x12 \x01(\tR\x05quote\x1a9\n" +
+	"\x05quote\x18\x12 \x01(\tR\x05quote\x12>\n" +
+	"\vclient_only\x18\x13 \x01(\v2\x1d.cerberus.score.v1.ClientOnlyR\n" +
+	"clientOnly\x1a9\n" +
 	"\vScoresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +
@@ -1004,44 +1085,47 @@ func file_cerberus_score_v1_score_proto_rawDescGZIP() []byte {
 	return file_cerberus_score_v1_score_proto_rawDescData
 }
 
-var file_cerberus_score_v1_score_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_cerberus_score_v1_score_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_cerberus_score_v1_score_proto_goTypes = []any{
 	(*DescribeRequest)(nil),  // 0: cerberus.score.v1.DescribeRequest
 	(*DescribeResponse)(nil), // 1: cerberus.score.v1.DescribeResponse
 	(*Model)(nil),            // 2: cerberus.score.v1.Model
-	(*ScoreRequest)(nil),     // 3: cerberus.score.v1.ScoreRequest
-	(*ScoreResponse)(nil),    // 4: cerberus.score.v1.ScoreResponse
-	(*Result)(nil),           // 5: cerberus.score.v1.Result
-	(*GetProofRequest)(nil),  // 6: cerberus.score.v1.GetProofRequest
-	(*GetProofResponse)(nil), // 7: cerberus.score.v1.GetProofResponse
-	(*RowError)(nil),         // 8: cerberus.score.v1.RowError
-	(*Explanation)(nil),      // 9: cerberus.score.v1.Explanation
-	(*Reason)(nil),           // 10: cerberus.score.v1.Reason
-	nil,                      // 11: cerberus.score.v1.Result.ScoresEntry
-	nil,                      // 12: cerberus.score.v1.Result.StatedErrorsEntry
-	(*structpb.Struct)(nil),  // 13: google.protobuf.Struct
+	(*ClientOnly)(nil),       // 3: cerberus.score.v1.ClientOnly
+	(*ScoreRequest)(nil),     // 4: cerberus.score.v1.ScoreRequest
+	(*ScoreResponse)(nil),    // 5: cerberus.score.v1.ScoreResponse
+	(*Result)(nil),           // 6: cerberus.score.v1.Result
+	(*GetProofRequest)(nil),  // 7: cerberus.score.v1.GetProofRequest
+	(*GetProofResponse)(nil), // 8: cerberus.score.v1.GetProofResponse
+	(*RowError)(nil),         // 9: cerberus.score.v1.RowError
+	(*Explanation)(nil),      // 10: cerberus.score.v1.Explanation
+	(*Reason)(nil),           // 11: cerberus.score.v1.Reason
+	nil,                      // 12: cerberus.score.v1.Result.ScoresEntry
+	nil,                      // 13: cerberus.score.v1.Result.StatedErrorsEntry
+	(*structpb.Struct)(nil),  // 14: google.protobuf.Struct
 }
 var file_cerberus_score_v1_score_proto_depIdxs = []int32{
 	2,  // 0: cerberus.score.v1.DescribeResponse.models:type_name -> cerberus.score.v1.Model
-	13, // 1: cerberus.score.v1.Model.schema:type_name -> google.protobuf.Struct
-	13, // 2: cerberus.score.v1.ScoreRequest.rows:type_name -> google.protobuf.Struct
-	5,  // 3: cerberus.score.v1.ScoreResponse.results:type_name -> cerberus.score.v1.Result
-	8,  // 4: cerberus.score.v1.Result.error:type_name -> cerberus.score.v1.RowError
-	11, // 5: cerberus.score.v1.Result.scores:type_name -> cerberus.score.v1.Result.ScoresEntry
-	12, // 6: cerberus.score.v1.Result.stated_errors:type_name -> cerberus.score.v1.Result.StatedErrorsEntry
-	9,  // 7: cerberus.score.v1.Result.why:type_name -> cerberus.score.v1.Explanation
-	10, // 8: cerberus.score.v1.Explanation.reasons:type_name -> cerberus.score.v1.Reason
-	0,  // 9: cerberus.score.v1.ScoreService.Describe:input_type -> cerberus.score.v1.DescribeRequest
-	3,  // 10: cerberus.score.v1.ScoreService.Score:input_type -> cerberus.score.v1.ScoreRequest
-	6,  // 11: cerberus.score.v1.ProofService.GetProof:input_type -> cerberus.score.v1.GetProofRequest
-	1,  // 12: cerberus.score.v1.ScoreService.Describe:output_type -> cerberus.score.v1.DescribeResponse
-	4,  // 13: cerberus.score.v1.ScoreService.Score:output_type -> cerberus.score.v1.ScoreResponse
-	7,  // 14: cerberus.score.v1.ProofService.GetProof:output_type -> cerberus.score.v1.GetProofResponse
-	12, // [12:15] is the sub-list for method output_type
-	9,  // [9:12] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	14, // 1: cerberus.score.v1.Model.schema:type_name -> google.protobuf.Struct
+	3,  // 2: cerberus.score.v1.Model.client_only:type_name -> cerberus.score.v1.ClientOnly
+	14, // 3: cerberus.score.v1.ScoreRequest.rows:type_name -> google.protobuf.Struct
+	6,  // 4: cerberus.score.v1.ScoreResponse.results:type_name -> cerberus.score.v1.Result
+	9,  // 5: cerberus.score.v1.Result.error:type_name -> cerberus.score.v1.RowError
+	12, // 6: cerberus.score.v1.Result.scores:type_name -> cerberus.score.v1.Result.ScoresEntry
+	13, // 7: cerberus.score.v1.Result.stated_errors:type_name -> cerberus.score.v1.Result.StatedErrorsEntry
+	10, // 8: cerberus.score.v1.Result.why:type_name -> cerberus.score.v1.Explanation
+	3,  // 9: cerberus.score.v1.Result.client_only:type_name -> cerberus.score.v1.ClientOnly
+	11, // 10: cerberus.score.v1.Explanation.reasons:type_name -> cerberus.score.v1.Reason
+	0,  // 11: cerberus.score.v1.ScoreService.Describe:input_type -> cerberus.score.v1.DescribeRequest
+	4,  // 12: cerberus.score.v1.ScoreService.Score:input_type -> cerberus.score.v1.ScoreRequest
+	7,  // 13: cerberus.score.v1.ProofService.GetProof:input_type -> cerberus.score.v1.GetProofRequest
+	1,  // 14: cerberus.score.v1.ScoreService.Describe:output_type -> cerberus.score.v1.DescribeResponse
+	5,  // 15: cerberus.score.v1.ScoreService.Score:output_type -> cerberus.score.v1.ScoreResponse
+	8,  // 16: cerberus.score.v1.ProofService.GetProof:output_type -> cerberus.score.v1.GetProofResponse
+	14, // [14:17] is the sub-list for method output_type
+	11, // [11:14] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_score_v1_score_proto_init() }
@@ -1050,14 +1134,14 @@ func file_cerberus_score_v1_score_proto_init() {
 		return
 	}
 	file_cerberus_score_v1_score_proto_msgTypes[2].OneofWrappers = []any{}
-	file_cerberus_score_v1_score_proto_msgTypes[5].OneofWrappers = []any{}
+	file_cerberus_score_v1_score_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_score_v1_score_proto_rawDesc), len(file_cerberus_score_v1_score_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
