@@ -79,11 +79,17 @@ func Admit(file []byte) (*Module, error) {
 // must not reach the runtime.
 func rewrite(code []byte) (meter.Result, error) {
 	r, err := meter.Rewrite(code, meter.Options{CodeBytesMax: CodeBytesMax})
-	if errors.Is(err, meter.ErrLimit) || len(r.Code) > CodeBytesMax {
+	if errors.Is(err, meter.ErrLimit) || len(r.Code)-r.RepairBytes > CodeBytesMax {
 		return r, &Error{
 			Section: wasm.SectionCode.String(), Offset: len(code),
 			Problem: fmt.Sprintf("exceeds %d bytes after gas metering is added", CodeBytesMax),
 			Fix:     "make the module smaller, or its code simpler",
+		}
+	}
+	if errors.Is(err, meter.ErrRepairs) {
+		return r, &Error{
+			Section: wasm.SectionCode.String(), Offset: len(code), Problem: err.Error(),
+			Fix: "use fewer of these instructions, for example in a loop",
 		}
 	}
 	if err != nil {

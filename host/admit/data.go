@@ -36,18 +36,6 @@ func (s dataSegment) end() uint64 { return uint64(s.offset) + uint64(len(s.conte
 // appendCount appends a count or length, which is never negative, as LEB128.
 func appendCount(out []byte, n int) []byte { return binary.AppendUvarint(out, uint64(n)) }
 
-// appendSigned appends a number as signed LEB128 in its shortest encoding.
-func appendSigned(out []byte, v int32) []byte {
-	for {
-		b := byte(v & 0x7f)
-		v >>= 7
-		if v == 0 && b&0x40 == 0 || v == -1 && b&0x40 != 0 {
-			return append(out, b)
-		}
-		out = append(out, b|0x80)
-	}
-}
-
 // joinSegments returns fewer segments that write the same memory, in ascending order; nil
 // if two overlap, or if none can be joined.
 func joinSegments(segments []dataSegment) []dataSegment {
@@ -83,7 +71,7 @@ func appendSegments(out []byte, segments []dataSegment) []byte {
 	out = appendCount(out, len(segments))
 	for _, s := range segments {
 		out = append(out, 0, byte(wasm.OpI32Const))
-		out = appendSigned(out, int32(s.offset))
+		out = wasm.AppendSigned(out, int64(int32(s.offset)))
 		out = append(out, byte(wasm.OpEnd))
 		out = binary.AppendUvarint(out, uint64(len(s.content)))
 		out = append(out, s.content...)

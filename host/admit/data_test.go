@@ -107,7 +107,7 @@ func TestJoinSegments(t *testing.T) {
 
 func TestOffsetsAreWrittenAsTheyAreRead(t *testing.T) {
 	for _, v := range []int32{0, 1, 63, 64, 8191, 8192, 1 << 20, 1<<31 - 1, -1, -64, -65, -1 << 31} {
-		number := appendSigned(nil, v)
+		number := wasm.AppendSigned(nil, int64(v))
 		r := wasm.NewReader(number, 0, len(number), "test")
 		if got, err := r.S32(); got != v || err != nil || r.Left() != 0 {
 			t.Errorf("%d: got %d, %v", v, got, err)

@@ -12,8 +12,9 @@
 //     invalid module valid.
 //  3. Rewriting. The runtime receives [Module.Code], not the file: custom sections are removed,
 //     data segments that no code can refer to are merged (data.go), and package meter adds gas and
-//     call depth counting, canonicalises computed NaNs and exports the module's globals. The result
-//     is validated again.
+//     call depth counting, canonicalises computed NaNs and exports the module's globals. It writes
+//     every number in its shortest form, and replaces the instructions that the runtime would
+//     execute wrongly. The result is validated again.
 //
 // Package wasm decodes the binary format for all three steps.
 //

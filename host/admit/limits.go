@@ -53,6 +53,9 @@ const (
 	// CodeBytesMax bounds the module with what is put in to meter it: two bytes of the
 	// author's can become more than twenty [4.2 MB].
 	CodeBytesMax = 16 << 20
+	// RepairedBytesMax bounds [Module.Code], which also has the replacements for instructions that
+	// the runtime would execute wrongly.
+	RepairedBytesMax = 2 * CodeBytesMax
 )
 
 // bulkBlocks is what one bulk memory operator with its charge costs the compiler, in blocks.

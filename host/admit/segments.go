@@ -13,11 +13,27 @@ func (w *walker) elements() error {
 		if err := w.Element(&e); err != nil {
 			return err
 		}
+		if err := w.elementFits(&e); err != nil {
+			return err
+		}
 		if err := w.elementItems(&e); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// elementFits refuses a segment that ends outside of the table. The specification makes the
+// instantiation fail, whereas wazero would skip this segment and all later ones.
+func (w *walker) elementFits(e *wasm.Element) error {
+	end := e.Offset.Value + uint64(e.Count)
+	if e.Mode != wasm.Active || e.Offset.Op != wasm.OpI32Const || end <= w.tableEntries {
+		return nil
+	}
+
+	refused := w.errorf("a segment ends at entry %d of a table with %d", end, w.tableEntries)
+	refused.Fix = "enlarge the table, or link the module again"
+	return refused
 }
 
 func (w *walker) elementItems(e *wasm.Element) error {

@@ -16,11 +16,12 @@ type walker struct {
 	wasm.Reader // of the section at hand
 	id          wasm.SectionID
 
-	signatures  []wasm.FuncType
-	imported    int
-	ownTypes    []uint32 // types of the module's own functions
-	memoryCount int
-	exported    map[string]export
+	signatures   []wasm.FuncType
+	imported     int
+	ownTypes     []uint32 // types of the module's own functions
+	memoryCount  int
+	tableEntries uint64
+	exported     map[string]export
 	// haveDataCount tells that operators may name data segments.
 	haveDataCount bool
 
@@ -169,6 +170,7 @@ func (w *walker) tables() error {
 		if t.Min > TableEntriesMax {
 			return w.limited("table entries", uint64(t.Min), TableEntriesMax)
 		}
+		w.tableEntries = uint64(t.Min)
 	}
 	return nil
 }

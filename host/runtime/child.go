@@ -53,8 +53,8 @@ func CompileChild(args []string, stdin io.Reader) int {
 	if err != nil {
 		return childFailed
 	}
-	code, err := io.ReadAll(io.LimitReader(stdin, admit.CodeBytesMax+1))
-	if err != nil || len(code) > admit.CodeBytesMax {
+	code, err := io.ReadAll(io.LimitReader(stdin, admit.RepairedBytesMax+1))
+	if err != nil || len(code) > admit.RepairedBytesMax {
 		return childFailed
 	}
 	ctx := context.Background()

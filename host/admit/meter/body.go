@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/host/admit/validate"
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
 )
 
@@ -57,16 +58,24 @@ type bodies struct {
 	in wasm.Instruction
 	// calls and nests say that the body calls anything, and anything but an import.
 	calls, nests bool
-	// local is the index of the first local that is added.
-	local uint32
-	// temporaries are the locals that are added, by type, as their index plus one.
-	temporaries [len(temporaryTypes)]uint32
+	// groups are the body's own locals, and local is the index of the first that is added.
+	groups []localGroup
+	local  uint32
+}
+
+// A localGroup declares locals of one type.
+type localGroup struct {
+	count uint32
+	kind  wasm.ValueType
 }
 
 // temporaryTypes are the types of locals that may be added.
 //
 //nolint:gochecknoglobals // never written
-var temporaryTypes = [...]wasm.ValueType{wasm.I64, wasm.I32, wasm.F32, wasm.F64, wasm.V128}
+var temporaryTypes = [...]wasm.ValueType{
+	wasm.I64, wasm.I32, wasm.F32, wasm.F64, wasm.V128,
+	wasm.I32, wasm.I32, wasm.I64, wasm.I64, wasm.V128, wasm.V128, wasm.V128,
+}
 
 // Places in temporaryTypes.
 const (
@@ -75,19 +84,22 @@ const (
 	temporaryF32
 	temporaryF64
 	temporaryVector
+	// Repairs have several locals of each of these types.
+	operandI32
+	operandI64    = operandI32 + 2
+	operandVector = operandI64 + 2
 )
 
 // rewrite appends the new form of a body of a function of this type, with its size.
 func (b *bodies) rewrite(out []byte, body wasm.Reader, t wasm.FuncType) ([]byte, error) {
 	start := body.Pos()
-	locals, err := b.readLocals(&body, t)
-	if err != nil {
+	if err := b.readLocals(&body, t); err != nil {
 		return nil, err
 	}
-	code := body.Pos()
+	code := body
 	b.calls, b.nests = false, false
 	b.forget()
-	b.start(code)
+	b.start(code.Pos())
 	for len(b.frames) > 0 {
 		if err := body.Instruction(&b.in); err != nil {
 			return nil, err
@@ -102,29 +114,38 @@ func (b *bodies) rewrite(out []byte, body wasm.Reader, t wasm.FuncType) ([]byte,
 	if !b.calls && body.End()-start <= smallLeafBytes {
 		b.stretches[0].looks = false
 	}
-	e := emitter{bodies: b, source: &body, start: start, code: code}
-	return e.body(out, t, locals)
+	e := emitter{bodies: b, start: start, end: body.End()}
+	return e.body(out, code, t)
 }
 
-// readLocals reads the groups of locals and returns how many there are.
-func (b *bodies) readLocals(body *wasm.Reader, t wasm.FuncType) (int, error) {
+// readLocals reads the groups of locals.
+func (b *bodies) readLocals(body *wasm.Reader, t wasm.FuncType) error {
 	groups, err := body.LocalGroups()
 	if err != nil {
-		return 0, err
+		return err
 	}
+
+	b.groups = b.groups[:0]
 	total := uint64(len(t.Params))
 	for range groups {
-		n, _, err := body.Locals()
+		n, kind, err := body.Locals()
 		if err != nil {
-			return 0, err
+			return err
 		}
 		total += uint64(n)
+
+		if last := len(b.groups) - 1; last >= 0 && b.groups[last].kind == kind {
+			b.groups[last].count += n
+		} else if n > 0 {
+			b.groups = append(b.groups, localGroup{count: n, kind: kind})
+		}
 	}
+
 	if total+uint64(len(temporaryTypes)) > 1<<32-1 {
-		return 0, fmt.Errorf("%w: %d locals in a function", ErrLimit, total)
+		return fmt.Errorf("%w: %d locals in a function", ErrLimit, total)
 	}
 	b.local = uint32(total)
-	return groups, nil
+	return nil
 }
 
 // step follows one operator.
@@ -157,10 +178,31 @@ func (b *bodies) step() error {
 		b.jump()
 	case wasm.OpCall, wasm.OpCallIndirect, wasm.OpRefFunc:
 		b.refer()
+	case wasm.OpSelect:
+		return b.inferSelects()
 	default:
 		b.compute(&info)
 	}
 	return nil
+}
+
+// inferSelects has the validator find the types of all selects, unless it has done so.
+func (m *module) inferSelects() (err error) {
+	if m.selects != nil {
+		return nil
+	}
+
+	if m.selects, err = validate.Selects(m.source); err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return nil
+}
+
+// nextSelect returns the type of the next select without an annotation.
+func (m *module) nextSelect() wasm.ValueType {
+	t := m.selects[0]
+	m.selects = m.selects[1:]
+	return t
 }
 
 // own refuses an index that names nothing of the module's own, and so would name something

@@ -16,6 +16,15 @@
 // be observed; memories and tables get a maximum size; mutable globals are exported so that an
 // instance can be restored to an earlier state; and custom sections are removed.
 //
+// # What the runtime sees
+//
+// Rewrite decodes the whole module and encodes it again, with each opcode and number in its
+// shortest form. Only names, lists of value types and the contents of data segments keep their
+// bytes. So it does not matter how the runtime's decoder would read an unusual encoding.
+//
+// Instructions that the runtime executes wrongly are replaced, at no cost in gas or depth. The file
+// faults.go lists them.
+//
 // # Where gas is charged
 //
 // Each operator has a price ([CostDigest] identifies the table). Operators that run if and only if

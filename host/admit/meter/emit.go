@@ -1,65 +1,110 @@
 package meter
 
 import (
-	"encoding/binary"
-	"slices"
+	"fmt"
 
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
 )
 
-// emitter writes the new form of a body that has been read to its end.
+// emitter writes the new form of a body that has been read to its end. It copies no byte of the
+// source, so the runtime's decoder sees only the shortest form of each instruction.
 type emitter struct {
 	*bodies
-	source      *wasm.Reader
-	start, code int
+	// start and end are the offsets of the source's body.
+	start, end int
+	// code is the new code, and added the types of the locals that it adds.
+	code  []byte
+	added []wasm.ValueType
+	// temporaries has the indices of those locals plus one, by their use.
+	temporaries [len(temporaryTypes)]uint32
 }
 
-// body appends the new body with its size in front.
-func (e *emitter) body(out []byte, t wasm.FuncType, groups int) ([]byte, error) {
-	e.temporaries = [len(temporaryTypes)]uint32{}
-	var added []byte // groups of locals
-	need := func(k int) {
-		if e.temporaries[k] == 0 {
-			added = append(added, 1, byte(temporaryTypes[k]))
-			e.temporaries[k] = e.local + uint32(len(added)/2)
-		}
-	}
+// body appends the new body with its size in front. The source is at its first instruction.
+func (e *emitter) body(out []byte, source wasm.Reader, t wasm.FuncType) ([]byte, error) {
 	e.drop()
-	for _, x := range e.edits {
-		switch x.kind {
-		case editCharge:
-			if e.stretches[x.arg].looks {
-				need(temporaryGas)
-			}
-		case editCanonical:
-			need(temporaryOf(wasm.Float(x.arg)))
-		default:
-		}
-	}
-	if e.nests {
-		need(temporaryDepth)
-	}
-	b := e.scratch[:0]
-	_, n := binary.Uvarint(e.source.Bytes(e.start, e.code))
-	b = appendCount(b, groups+len(added)/2)
-	b = append(b, e.source.Bytes(e.start+n, e.code)...)
-	b = append(b, added...)
-	b = e.enter(b, t)
-	from := e.code
+	e.code = e.enter(e.scratch[:0], t)
+
 	for _, x := range e.edits {
 		if x.kind == editNone || x.kind == editReturn && !e.nests {
 			continue
 		}
-		b = append(b, e.source.Bytes(from, x.at)...)
-		b = e.edit(b, x)
-		from = x.until
+		if err := e.transcribe(&source, x.at); err != nil {
+			return nil, err
+		}
+		if err := source.Skip(x.until - x.at); err != nil {
+			return nil, err
+		}
+		e.code = e.edit(e.code, x)
 	}
-	b = append(b, e.source.Bytes(from, e.source.End())...)
-	b = e.exit(b)
-	e.scratch = b
-	out = slices.Grow(out, len(b)+binary.MaxVarintLen32)
-	return append(appendCount(out, len(b)), b...), nil
+	if err := e.transcribe(&source, e.end); err != nil {
+		return nil, err
+	}
+
+	e.code = e.exit(e.code)
+	e.scratch = e.code
+
+	locals := e.locals()
+	out = appendCount(out, len(locals)+len(e.code))
+	return append(append(out, locals...), e.code...), nil
 }
+
+// transcribe writes the instructions of the source up to an offset.
+func (e *emitter) transcribe(source *wasm.Reader, until int) error {
+	for in := &e.in; source.Pos() < until; {
+		if err := source.Instruction(in); err != nil {
+			return err
+		}
+
+		code, locals := len(e.code), len(e.added)
+		if !e.repair(in) {
+			e.code = wasm.AppendInstruction(e.code, in)
+			continue
+		}
+
+		e.result.RepairBytes += len(e.code) - code + 2*(len(e.added)-locals)
+		if e.result.RepairBytes > e.options.CodeBytesMax {
+			return fmt.Errorf("%w: at %v, the replacements exceed %d bytes", ErrRepairs, in.Op,
+				e.options.CodeBytesMax)
+		}
+	}
+	return nil
+}
+
+// locals returns the declaration of the function's own locals and of the added ones.
+func (e *emitter) locals() []byte {
+	out := appendCount(nil, len(e.groups)+len(e.added))
+	for _, g := range e.groups {
+		out = append(appendCount(out, int(g.count)), byte(g.kind))
+	}
+	for _, t := range e.added {
+		out = append(out, 1, byte(t))
+	}
+	return out
+}
+
+// temporary returns the index of the added local for a use, and declares it if it is new.
+func (e *emitter) temporary(use int) uint32 {
+	if e.temporaries[use] == 0 {
+		e.added = append(e.added, temporaryTypes[use])
+		e.temporaries[use] = e.local + uint32(len(e.added))
+	}
+	return e.temporaries[use] - 1
+}
+
+// ops writes operators without immediates.
+func (e *emitter) ops(ops ...wasm.Op) {
+	for _, op := range ops {
+		e.index(op, 0)
+	}
+}
+
+// index writes an operator that names something.
+func (e *emitter) index(op wasm.Op, index uint32) {
+	e.code = wasm.AppendInstruction(e.code, &wasm.Instruction{Op: op, Index: index})
+}
+
+// constant writes i32.const or i64.const.
+func (e *emitter) constant(op wasm.Op, n int64) { e.code = appendConstant(e.code, op, n) }
 
 // drop leaves out charges of nothing.
 func (e *emitter) drop() {
@@ -97,7 +142,7 @@ func (e *emitter) edit(out []byte, x edit) []byte {
 	case editCanonical:
 		e.result.NaNSites++
 		form := wasm.Float(x.arg)
-		return canonical(out, form, e.temporaries[temporaryOf(form)]-1)
+		return canonical(out, form, e.temporary(temporaryOf(form)))
 	case editLength:
 		return appendIndex(out, wasm.OpCall, e.lengthRoutine())
 	case editPages:
@@ -121,7 +166,7 @@ func (e *emitter) appendCharge(out []byte, n uint32) []byte {
 	out = appendConstant(out, wasm.OpI64Const, units)
 	out = append(out, opI64Sub)
 	if e.stretches[n].looks {
-		return e.appendLook(out, e.temporaries[temporaryGas]-1)
+		return e.appendLook(out, e.temporary(temporaryGas))
 	}
 	return appendIndex(out, wasm.OpGlobalSet, e.gasGlobal())
 }
@@ -148,7 +193,7 @@ func (e *emitter) enter(out []byte, t wasm.FuncType) []byte {
 	if !e.nests {
 		return out
 	}
-	temporary := e.temporaries[temporaryDepth] - 1
+	temporary := e.temporary(temporaryDepth)
 	out = appendIndex(out, wasm.OpGlobalGet, e.depthGlobal())
 	out = appendConstant(out, wasm.OpI32Const, e.weight())
 	out = append(out, opI32Add)
@@ -176,7 +221,7 @@ func (e *emitter) exit(out []byte) []byte {
 
 // weight is what a call of the function adds to the depth.
 func (e *emitter) weight() int64 {
-	size := int64(e.source.End() - e.start)
+	size := int64(e.end - e.start)
 	w := 1 + size/bodyBytesWeight + int64(e.blocks)*int64(e.local)/blockLocalsWeight
 	return min(w, weightMax)
 }
@@ -206,25 +251,3 @@ const (
 	opI64ExtendI32 = 0xad
 	blockEmpty     = 0x40
 )
-
-// appendCount appends a count or length, which is never negative, as LEB128.
-func appendCount(out []byte, n int) []byte { return binary.AppendUvarint(out, uint64(n)) }
-
-// appendIndex appends an operator of one byte with an index.
-func appendIndex(out []byte, op wasm.Op, index uint32) []byte {
-	return binary.AppendUvarint(append(out, byte(op)), uint64(index))
-}
-
-// appendConstant appends i32.const or i64.const.
-func appendConstant(out []byte, op wasm.Op, n int64) []byte {
-	return appendSigned(append(out, byte(op)), n)
-}
-
-// appendSigned appends a number as signed LEB128.
-func appendSigned(out []byte, n int64) []byte {
-	for n < -64 || n > 63 {
-		out = append(out, byte(n&0x7f)|0x80)
-		n >>= 7
-	}
-	return append(out, byte(n&0x7f))
-}

@@ -42,8 +42,9 @@ type Options struct {
 	// MemoryPagesMax is the largest size of the memory in pages of 64 KiB, from 1 to 65,536;
 	// 0 stands for [abi.MemoryPagesMax]. A smaller maximum of the module's own stays.
 	MemoryPagesMax uint32
-	// CodeBytesMax is the largest size of the sections' contents that are written, 0 for
-	// [CodeBytesDefault]. It bounds the memory that rewriting takes.
+	// CodeBytesMax is the largest size of the code that is written, 0 for [CodeBytesDefault].
+	// [Result.RepairBytes] is not counted, but has the same limit. They bound the memory that
+	// rewriting takes.
 	CodeBytesMax int
 	// DepthMax is the largest weight of calls under way, from 1 to [DepthLimit]; 0 stands
 	// for [DepthDefault]. A call of a function that calls others weighs one, and more if it
@@ -85,6 +86,9 @@ type Result struct {
 	// Charges counts the places where gas is charged, Looks those among them where it is
 	// looked at; charges for lengths come on top.
 	Charges, Looks int
+	// RepairBytes is the part of Code that replaces instructions which the runtime would execute
+	// wrongly.
+	RepairBytes int
 	// NaNSites counts the places where a computed float is made canonical.
 	NaNSites int
 	// Globals are the mutable globals of the module's own, in the order of their indices.
@@ -116,7 +120,7 @@ func Rewrite(code []byte, o Options) (Result, error) {
 
 // rewrite is Rewrite with complete options and other prices.
 func rewrite(code []byte, o Options, prices *priceList) (Result, error) {
-	m := module{options: o, prices: prices, result: Result{Restorable: true}}
+	m := module{source: code, options: o, prices: prices, result: Result{Restorable: true}}
 	if err := m.read(code); err != nil {
 		return Result{}, err
 	}

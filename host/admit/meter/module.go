@@ -23,6 +23,12 @@ type module struct {
 	importedFunctions, importedGlobals uint32
 	ownTypes                           []uint32 // of the module's own functions
 	ownGlobals                         []wasm.Global
+	activeData                         []bool
+
+	// source is the whole module. selects has the types of the selects without an annotation that
+	// are still to be written, and is nil until the first has been read.
+	source  []byte
+	selects []wasm.ValueType
 
 	// bulk says that a charge for a length has been written.
 	bulk    bool
@@ -68,7 +74,7 @@ func (m *module) appendBlockType(out []byte, results wasm.Types) []byte {
 	case 1:
 		return append(out, results[0])
 	default:
-		return appendSigned(out, int64(m.typeIndex(wasm.FuncType{Results: results})))
+		return wasm.AppendSigned(out, int64(m.typeIndex(wasm.FuncType{Results: results})))
 	}
 }
 
@@ -98,6 +104,7 @@ func (m *module) read(code []byte) error {
 		{wasm.SectionFunction, "functions", 1, m.readFunction},
 		{wasm.SectionGlobal, "globals", 4, m.readGlobal},
 		{wasm.SectionExport, "exports", 3, m.readExport},
+		{wasm.SectionData, "data segments", 2, m.readData},
 	} {
 		if err := m.each(step.id, step.what, step.bytes, step.entry); err != nil {
 			return err
@@ -125,6 +132,23 @@ func (m *module) each(id wasm.SectionID, what string, bytes int,
 		}
 	}
 	return r.Done()
+}
+
+// list returns a section with as many entries as before, or nil if it is not there. For each one,
+// entry appends the new form to out.
+func (m *module) list(id wasm.SectionID, what string, bytes int, out *[]byte,
+	entry func(r *wasm.Reader) error,
+) ([]byte, error) {
+	if m.sections[id] == nil {
+		return nil, nil
+	}
+
+	n := 0
+	err := m.each(id, what, bytes, func(r *wasm.Reader) error {
+		n++
+		return entry(r)
+	})
+	return slices.Concat(appendCount(nil, n), *out), err
 }
 
 func (m *module) readType(r *wasm.Reader) error {
@@ -200,42 +224,30 @@ func (m *module) write() error {
 	refill := m.typeIndex(wasm.FuncType{})
 	i32 := wasm.Types([]byte{byte(wasm.I32)})
 	routine := m.typeIndex(wasm.FuncType{Params: i32, Results: i32})
-	m.section(wasm.SectionType, m.typeSection())
-	m.section(wasm.SectionImport, m.importSection(refill))
-	m.section(wasm.SectionFunction, m.functionSection(routine))
-	tables, err := m.tableSection()
-	if err != nil {
-		return err
+
+	for _, section := range []struct {
+		id      wasm.SectionID
+		payload func() ([]byte, error)
+	}{
+		{wasm.SectionType, func() ([]byte, error) { return m.typeSection(), nil }},
+		{wasm.SectionImport, func() ([]byte, error) { return m.importSection(refill) }},
+		{wasm.SectionFunction, func() ([]byte, error) { return m.functionSection(routine), nil }},
+		{wasm.SectionTable, m.tableSection},
+		{wasm.SectionMemory, m.memorySection},
+		{wasm.SectionGlobal, m.globalSection},
+		{wasm.SectionExport, m.exportSection},
+		{wasm.SectionStart, m.startSection},
+		{wasm.SectionElement, m.elementSection},
+		{wasm.SectionDataCount, m.dataCountSection},
+		{wasm.SectionCode, func() ([]byte, error) { return code, nil }},
+		{wasm.SectionData, m.dataSection},
+	} {
+		payload, err := section.payload()
+		if err != nil {
+			return err
+		}
+		m.section(section.id, payload)
 	}
-	m.section(wasm.SectionTable, tables)
-	memories, err := m.memorySection()
-	if err != nil {
-		return err
-	}
-	m.section(wasm.SectionMemory, memories)
-	globals, err := m.globalSection()
-	if err != nil {
-		return err
-	}
-	m.section(wasm.SectionGlobal, globals)
-	exports, err := m.exportSection()
-	if err != nil {
-		return err
-	}
-	m.section(wasm.SectionExport, exports)
-	start, err := m.startSection()
-	if err != nil {
-		return err
-	}
-	m.section(wasm.SectionStart, start)
-	elements, err := m.elementSection()
-	if err != nil {
-		return err
-	}
-	m.section(wasm.SectionElement, elements)
-	m.section(wasm.SectionDataCount, m.rest(wasm.SectionDataCount))
-	m.section(wasm.SectionCode, code)
-	m.section(wasm.SectionData, m.rest(wasm.SectionData))
 	return nil
 }
 
@@ -249,29 +261,6 @@ func (m *module) section(id wasm.SectionID, payload []byte) {
 	m.out = append(m.out, payload...)
 }
 
-// rest returns a section as it is, nil if it is not there.
-func (m *module) rest(id wasm.SectionID) []byte {
-	r := m.sections[id]
-	if r == nil {
-		return nil
-	}
-	return r.Bytes(r.Pos(), r.End())
-}
-
-// more begins a section that has n entries more than before, with those before.
-func (m *module) more(id wasm.SectionID, n int) []byte {
-	if m.sections[id] == nil {
-		return appendCount(nil, n)
-	}
-	r := *m.sections[id]
-	before, err := r.U32()
-	if err != nil {
-		return nil // it has been read before
-	}
-	out := appendCount(make([]byte, 0, r.Left()+64), int(before)+n)
-	return append(out, r.Bytes(r.Pos(), r.End())...)
-}
-
 func (m *module) typeSection() []byte {
 	out := appendCount(nil, len(m.types))
 	for _, t := range m.types {
@@ -282,19 +271,42 @@ func (m *module) typeSection() []byte {
 	return out
 }
 
-func (m *module) importSection(refill uint32) []byte {
-	out := m.more(wasm.SectionImport, 1)
-	out = appendName(appendName(out, ImportModule), ImportRefill)
-	return appendCount(append(out, byte(wasm.KindFunction)), int(refill))
+// importSection adds the refill, as the last import.
+func (m *module) importSection(refill uint32) ([]byte, error) {
+	var out []byte
+	n := 0
+	add := func(i wasm.Import) {
+		n++
+		out = appendImport(out, i)
+	}
+
+	err := m.each(wasm.SectionImport, "imports", 4, func(r *wasm.Reader) error {
+		i, err := r.Import()
+		add(i)
+		return err
+	})
+	add(wasm.Import{
+		Module: []byte(ImportModule), Name: []byte(ImportRefill), Kind: wasm.KindFunction, Type: refill,
+	})
+	return slices.Concat(appendCount(nil, n), out), err
 }
 
 // functionSection adds the two routines if there is code that calls them.
 func (m *module) functionSection(routine uint32) []byte {
-	if !m.bulk {
-		return m.rest(wasm.SectionFunction)
+	if m.sections[wasm.SectionFunction] == nil {
+		return nil
 	}
-	out := m.more(wasm.SectionFunction, 2)
-	return appendCount(appendCount(out, int(routine)), int(routine))
+
+	types := m.ownTypes
+	if m.bulk {
+		types = append(slices.Clone(types), routine, routine)
+	}
+
+	out := appendCount(nil, len(types))
+	for _, t := range types {
+		out = appendCount(out, int(t))
+	}
+	return out
 }
 
 // code rewrites the bodies and adds the routines.
@@ -324,7 +336,7 @@ func (m *module) code() ([]byte, error) {
 		if written, err = b.rewrite(written, body, m.types[m.ownTypes[k]]); err != nil {
 			return nil, fmt.Errorf("function %d: %w", int(m.importedFunctions)+k, err)
 		}
-		if len(written) > m.options.CodeBytesMax {
+		if len(written)-m.result.RepairBytes > m.options.CodeBytesMax {
 			return nil, fmt.Errorf("%w: more than %d bytes of code", ErrLimit, m.options.CodeBytesMax)
 		}
 	}
@@ -371,12 +383,8 @@ func (m *module) appendRoutine(out, price []byte) []byte {
 // tableSection gives every table its first size as the largest: no operator that is let
 // through makes it grow.
 func (m *module) tableSection() ([]byte, error) {
-	if m.sections[wasm.SectionTable] == nil {
-		return nil, nil
-	}
-	out := m.more(wasm.SectionTable, 0)[:0]
-	n := 0
-	err := m.each(wasm.SectionTable, "tables", 3, func(r *wasm.Reader) error {
+	var out []byte
+	return m.list(wasm.SectionTable, "tables", 3, &out, func(r *wasm.Reader) error {
 		t, err := r.Table()
 		if err != nil {
 			return err
@@ -384,27 +392,20 @@ func (m *module) tableSection() ([]byte, error) {
 		if t.HasMax && t.Max < t.Min {
 			return fmt.Errorf("%w: at least %d table entries, at most %d", ErrInvalid, t.Min, t.Max)
 		}
-		n++
-		out = append(out, byte(t.Type), 1)
-		out = appendCount(appendCount(out, int(t.Min)), int(t.Min))
+		out = append(out, byte(t.Type))
+		out = appendLimits(out, wasm.Limits{Min: t.Min, Max: t.Min, HasMax: true})
 		return nil
 	})
-	return slices.Concat(appendCount(nil, n), out), err
 }
 
 // memorySection gives every memory a largest size.
 func (m *module) memorySection() ([]byte, error) {
-	if m.sections[wasm.SectionMemory] == nil {
-		return nil, nil
-	}
 	var out []byte
-	n := 0
-	err := m.each(wasm.SectionMemory, "memories", 2, func(r *wasm.Reader) error {
+	return m.list(wasm.SectionMemory, "memories", 2, &out, func(r *wasm.Reader) error {
 		l, err := r.Memory()
 		if err != nil {
 			return err
 		}
-		n++
 		most := m.options.MemoryPagesMax
 		if l.HasMax {
 			most = min(most, l.Max)
@@ -416,10 +417,9 @@ func (m *module) memorySection() ([]byte, error) {
 			return fmt.Errorf("%w: %d initial pages of memory, at most %d", ErrLimit, l.Min,
 				most)
 		}
-		out = appendCount(appendCount(append(out, 1), int(l.Min)), int(most))
+		out = appendLimits(out, wasm.Limits{Min: l.Min, Max: most, HasMax: true})
 		return nil
 	})
-	return slices.Concat(appendCount(nil, n), out), err
 }
 
 // globalSection adds the gas and the depth, both zero.
@@ -429,11 +429,11 @@ func (m *module) globalSection() ([]byte, error) {
 	}
 	out := appendCount(nil, len(m.ownGlobals)+2)
 	err := m.each(wasm.SectionGlobal, "globals", 4, func(r *wasm.Reader) error {
-		start := r.Pos()
-		if _, err := r.Global(); err != nil {
+		g, err := r.Global()
+		if err != nil {
 			return err
 		}
-		out = append(out, r.Bytes(start, r.Pos())...)
+		out = appendGlobal(out, g)
 		return m.constant(&out, r)
 	})
 	out = append(out, byte(wasm.I64), 1, byte(wasm.OpI64Const), 0, byte(wasm.OpEnd))
@@ -443,19 +443,19 @@ func (m *module) globalSection() ([]byte, error) {
 
 // constant appends a constant expression, in which functions may be named.
 func (m *module) constant(out *[]byte, r *wasm.Reader) error {
-	start := r.Pos()
 	var in wasm.Instruction
 	if err := r.Constant(&in); err != nil {
 		return err
 	}
-	if in.Op != wasm.OpRefFunc {
-		*out = append(*out, r.Bytes(start, r.Pos())...)
-		return nil
+
+	if in.Op == wasm.OpRefFunc {
+		if uint64(in.Index) >= m.functions() {
+			return fmt.Errorf("%w: function %d of %d", ErrInvalid, in.Index, m.functions())
+		}
+		in.Index = m.moved(in.Index)
 	}
-	if uint64(in.Index) >= m.functions() {
-		return fmt.Errorf("%w: function %d of %d", ErrInvalid, in.Index, m.functions())
-	}
-	*out = append(appendIndex(*out, wasm.OpRefFunc, m.moved(in.Index)), byte(wasm.OpEnd))
+
+	*out = append(wasm.AppendInstruction(*out, &in), byte(wasm.OpEnd))
 	return nil
 }
 
@@ -516,9 +516,4 @@ func (m *module) startSection() ([]byte, error) {
 		return nil, fmt.Errorf("%w: function %d of %d", ErrInvalid, index, m.functions())
 	}
 	return appendCount(nil, int(m.moved(index))), r.Done()
-}
-
-// appendName appends a name with its length.
-func appendName(out []byte, name string) []byte {
-	return append(appendCount(out, len(name)), name...)
 }

@@ -10,7 +10,7 @@ import (
 
 // Version names the rules by which a module is rewritten, prices aside. It changes when the
 // same module would be charged at other places, or become other code.
-const Version = "meter-1"
+const Version = "meter-2"
 
 // Prices that are not an operator's, in units. One unit is about what the simplest operator
 // costs.

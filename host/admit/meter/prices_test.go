@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/admit/meter"
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
+	"github.com/cerberus-host/cerberus/host/internal/wasmgen"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
 )
 
@@ -48,13 +49,11 @@ var priceUnits = map[string]string{
 func BenchmarkPrices(b *testing.B) {
 	units := map[string]string{}
 	maps.Copy(units, priceUnits)
-	g := &generator{plain: map[wasm.Types][]wasm.Op{}}
-	g.list()
-	for result, ops := range g.plain {
-		for _, op := range ops {
-			if !strings.Contains(op.String(), "rem_") { // the remainder becomes the divisor: 0
-				units[op.String()] = g.priced(op, result)
-			}
+	for _, op := range wasmgen.Operators() {
+		info, _ := wasm.Info(op)
+		computes := info.Is(wasm.Plain) && !info.Is(wasm.Bulk) && len(info.Params) > 0
+		if computes && !strings.Contains(info.Name, "rem_") { // the remainder becomes the divisor: 0
+			units[info.Name] = priced(op)
 		}
 	}
 	e := newEngine(b, "compiler", wazero.NewRuntimeConfigCompiler(), 1<<60)
@@ -74,21 +73,23 @@ func BenchmarkPrices(b *testing.B) {
 const pricedLocals = "\x7f\x7e\x7d\x7c\x7b\x70"
 
 // priced is an operator on locals, whose result goes into a local.
-func (g *generator) priced(op wasm.Op, result wasm.Types) string {
+func priced(op wasm.Op) string {
 	info, _ := wasm.Info(op)
-	g.data, g.out = nil, nil
 	local := func(t wasm.Types) byte { return byte(1 + strings.Index(pricedLocals, string(t))) }
+
+	var code []byte
 	for k := range info.Params {
-		g.emit(0x20, local(info.Params[k:k+1]))
+		code = append(code, 0x20, local(info.Params[k:k+1]))
 		if k == 0 && info.Bytes > 0 && info.Params[0] == 0x7f {
-			g.emit(0x41, 0xff, 0x00, 0x71) // an address below 128
+			code = append(code, 0x41, 0xff, 0x00, 0x71) // an address below 128
 		}
 	}
-	g.immediates(op, &info)
-	if len(result) == 1 {
-		g.emit(0x21, local(result))
+
+	code = wasm.AppendInstruction(code, &wasm.Instruction{Op: op})
+	if len(info.Results) == 1 {
+		code = append(code, 0x21, local(info.Results))
 	}
-	return string(g.out)
+	return string(code)
 }
 
 // unitTime returns the best time of a unit, in nanoseconds, of a loop of that code.

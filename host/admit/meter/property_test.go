@@ -4,86 +4,75 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/admit/meter"
 	"github.com/cerberus-host/cerberus/host/admit/validate"
+	"github.com/cerberus-host/cerberus/host/internal/wasmgen"
 )
 
 // Limits of runs of generated modules. What is charged ahead is well below the slack.
 const (
-	runUnits    = 10_000
-	runSlack    = 150_000
-	runPagesMax = 3
+	runUnits = 60_000
+	runSlack = 250_000
 )
 
-// run is what a call of a generated module did.
+// run is what the entry point of a generated module did.
 type run struct {
-	results []uint64
 	// trap is the reason it ended for, "" for none.
 	trap string
 	used int64
-	// state is a digest of memory and globals.
+	// state is a digest of the memory.
 	state [32]byte
+}
+
+// choices is a source of a generated module that spends one byte on each choice, so that a fuzzer
+// can change them one by one.
+type choices []byte
+
+func (c *choices) Uint64() uint64 {
+	if len(*c) == 0 {
+		return 0
+	}
+
+	b := (*c)[0]
+	*c = (*c)[1:]
+	return rand.NewPCG(uint64(b), 0).Uint64()
+}
+
+// generate returns a module that may never end.
+func generate(source wasmgen.Source) []byte {
+	module := wasmgen.New(source, wasmgen.Options{Endless: source.Uint64()%4 == 0})
+	return module.Bytes(wasmgen.Spelling{Drops: true})
 }
 
 // bindImport gives generated modules what they import.
 func bindImport(tb testing.TB, e *engine) {
 	tb.Helper()
-	f := api.GoFunc(func(_ context.Context, stack []uint64) {
-		stack[0] = uint64(uint32(stack[0])*3 + 1)
-	})
-	i32 := []api.ValueType{api.ValueTypeI32}
-	_, err := e.NewHostModuleBuilder("env").NewFunctionBuilder().WithGoFunction(f, i32, i32).
-		Export("f").Instantiate(context.Background())
+	_, err := e.NewHostModuleBuilder(wasmgen.ImportModule).NewFunctionBuilder().
+		WithFunc(func() uint32 { return 0 }).Export(wasmgen.ImportName).
+		Instantiate(context.Background())
 	if err != nil {
 		tb.Fatal(err)
 	}
 }
 
-// runs calls every function of a generated module, each in an instance of its own. left
-// tells what remains of which allowance.
-func runs(tb testing.TB, e *engine, code []byte, left func(m api.Module) int64) []run {
+// enter runs a generated module. used tells how much gas it has used.
+func enter(tb testing.TB, e *engine, code []byte, used func(m api.Module) int64) run {
 	tb.Helper()
-	ctx := context.Background()
-	compiled, err := e.CompileModule(ctx, code)
-	if err != nil {
-		tb.Fatalf("%s: %v", e.name, err)
-	}
-	defer func() { _ = compiled.Close(ctx) }()
-	var out []run
-	for k := 0; ; k++ {
-		m, err := e.InstantiateModule(ctx, compiled, wazero.NewModuleConfig().WithName(""))
-		if err != nil {
-			tb.Fatalf("%s: %v", e.name, err)
-		}
-		f := m.ExportedFunction(fmt.Sprintf("f%d", k))
-		if f == nil {
-			return out
-		}
-		args := make([]uint64, len(f.Definition().ParamTypes()))
-		for n := range args {
-			args[n] = uint64(n + 2*k)
-		}
-		var r run
-		r.results, err = f.Call(ctx, args...)
-		for n, t := range f.Definition().ResultTypes() {
-			if err == nil && (t == api.ValueTypeI32 || t == api.ValueTypeF32) {
-				r.results[n] = uint64(uint32(r.results[n]))
-			}
-		}
-		r.used = left(m)
-		r.trap = trap(m, err, r.used)
-		r.state = state(m)
-		out = append(out, r)
-		delete(e.granted, m)
-		_ = m.Close(ctx)
-	}
+	m := e.instance(tb, code)
+	defer m.Close(context.Background())
+	defer delete(e.granted, m)
+
+	_, err := m.ExportedFunction(abi.ExportEncode).Call(context.Background())
+	memory, _ := m.Memory().Read(0, m.Memory().Size())
+	return run{trap: trap(m, err, used(m)), used: used(m), state: sha256.Sum256(memory)}
 }
 
 // trap names the reason of an error.
@@ -99,21 +88,6 @@ func trap(m api.Module, err error, used int64) string {
 		return "depth"
 	}
 	return reason
-}
-
-func state(m api.Module) [32]byte {
-	h := sha256.New()
-	memory, _ := m.Memory().Read(0, m.Memory().Size())
-	_, _ = h.Write(memory)
-	for k := range vectors {
-		g := m.ExportedGlobal(fmt.Sprintf("g%d", k))
-		value := g.Get()
-		if g.Type() == api.ValueTypeI32 || g.Type() == api.ValueTypeF32 {
-			value = uint64(uint32(value))
-		}
-		_, _ = fmt.Fprintln(h, g.Type(), value)
-	}
-	return [32]byte(h.Sum(nil))
 }
 
 // laboratory holds the engines that generated modules are compared on.
@@ -136,13 +110,12 @@ func newLaboratory(tb testing.TB) *laboratory {
 }
 
 // check compares a generated module with its rewritten forms and counts what happened.
-func (l *laboratory) check(t *testing.T, data []byte, seen map[string]int) {
+func (l *laboratory) check(t *testing.T, code []byte, seen map[string]int) {
 	t.Helper()
-	code := generate(data)
 	if err := validate.Module(code); err != nil {
 		t.Fatalf("generated: %v", err)
 	}
-	o := meter.Options{MemoryPagesMax: runPagesMax, DepthMax: meter.DepthLimit}
+	o := meter.Options{MemoryPagesMax: wasmgen.PagesMax, DepthMax: meter.DepthLimit}
 	r, err := meter.Rewrite(code, o)
 	if err != nil {
 		t.Fatal(err)
@@ -150,42 +123,37 @@ func (l *laboratory) check(t *testing.T, data []byte, seen map[string]int) {
 	if err := validate.Module(r.Code); err != nil {
 		t.Fatalf("rewritten: %v", err)
 	}
-	x, err := meter.RewriteExact(code, o)
+	exact, err := meter.RewriteExact(code, o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	compiled := runs(t, l.compiler, r.Code, l.compiler.used)
-	interpreted := runs(t, l.interpreter, r.Code, l.interpreter.used)
-	exact := runs(t, l.exact, x.Code, l.exact.used)
-	naive := runs(t, l.naive, naiveModule(t, code, runUnits, runPagesMax), func(m api.Module) int64 {
+	c := enter(t, l.compiler, r.Code, l.compiler.used)
+	i := enter(t, l.interpreter, r.Code, l.interpreter.used)
+	x := enter(t, l.exact, exact.Code, l.exact.used)
+	n := enter(t, l.naive, naiveModule(t, code, runUnits, wasmgen.PagesMax), func(m api.Module) int64 {
 		return runUnits - int64(m.ExportedGlobal(naiveExport).Get())
 	})
-	for k := range naive {
-		c, i, x, n := compiled[k], interpreted[k], exact[k], naive[k]
-		if c.trap != i.trap || c.used != i.used || !same(c.results, i.results) || c.state != i.state {
-			t.Errorf("f%d: %q, %d units, %x compiled; %q, %d units, %x interpreted", k, c.trap, c.used,
-				c.results, i.trap, i.used, i.results)
+	if c != i {
+		t.Errorf("%+v compiled, %+v interpreted", c, i)
+	}
+
+	seen[kindOf(n.trap)]++
+	if n.trap == "gas" || n.trap == "depth" || x.trap == "depth" {
+		if n.trap == "gas" && x.trap == "" && x.used <= runUnits {
+			t.Errorf("ran to its end for %d units, simply for more", x.used)
 		}
-		seen[kindOf(n.trap)]++
-		if n.trap == "gas" || n.trap == "depth" || x.trap == "depth" {
-			if n.trap == "gas" && x.trap == "" && x.used <= runUnits {
-				t.Errorf("f%d: ran to its end for %d units, simply for more", k, x.used)
-			}
-			continue
-		}
-		if x.trap != n.trap || !same(x.results, n.results) {
-			t.Errorf("f%d: %q, %x, simply %q, %x", k, x.trap, x.results, n.trap, n.results)
-		}
-		if x.state != n.state {
-			t.Errorf("f%d: memory or globals differ", k)
-		}
-		if n.trap == "" && x.used != n.used {
-			t.Errorf("f%d: %d units, simply %d", k, x.used, n.used)
-		}
-		// A call pays 8 units of its 12 for what may be cheaper, an if of 2 units pays 8.
-		if n.trap == "" && (c.trap != "" || c.used < x.used/3-8 || c.used > 5*x.used) {
-			t.Errorf("f%d: %q for %d units with all prices, exactly %d", k, c.trap, c.used, x.used)
-		}
+		return
+	}
+
+	if x.trap != n.trap || x.state != n.state {
+		t.Errorf("%+v, simply %+v", x, n)
+	}
+	if n.trap == "" && x.used != n.used {
+		t.Errorf("%d units, simply %d", x.used, n.used)
+	}
+	// A call pays 8 units of its 12 for what may be cheaper, an if of 2 units pays 8.
+	if n.trap == "" && (c.trap != "" || c.used < x.used/3-8 || c.used > 5*x.used) {
+		t.Errorf("%q for %d units with all prices, exactly %d", c.trap, c.used, x.used)
 	}
 }
 
@@ -198,30 +166,20 @@ func kindOf(trap string) string {
 	}
 }
 
-// choices returns bytes to generate a module of.
-func choices(seed int) []byte {
-	var data []byte
-	for k := range 24 {
-		sum := sha256.Sum256(fmt.Appendf(nil, "%d %d", seed, k))
-		data = append(data, sum[:]...)
-	}
-	return data
-}
-
 // TestGenerated: of generated modules, the rewritten form computes what the simplest
 // injector lets compute, for the same gas where prices are exact, in both engines.
 func TestGenerated(t *testing.T) {
 	l := newLaboratory(t)
 	seen := map[string]int{}
-	for seed := range 250 {
-		l.check(t, choices(seed), seen)
+	for seed := range uint64(200) {
+		l.check(t, generate(rand.NewPCG(seed, 0)), seen)
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
 	}
 	t.Log(seen)
 	for _, kind := range []string{"", "gas", "trap"} {
-		if seen[kind] < 20 {
+		if seen[kind] < 10 {
 			t.Errorf("%d runs ended with %q, too few to say anything", seen[kind], kind)
 		}
 	}
@@ -229,14 +187,16 @@ func TestGenerated(t *testing.T) {
 
 // FuzzPrograms looks for a module that is rewritten into something else.
 func FuzzPrograms(f *testing.F) {
-	for seed := range 4 {
-		f.Add(choices(seed))
+	for seed := range byte(4) {
+		data := make([]byte, 2<<10)
+		rand.NewChaCha8([32]byte{seed}).Read(data)
+		f.Add(data)
 	}
 	l := newLaboratory(f)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if len(data) > 4<<10 {
 			return
 		}
-		l.check(t, data, map[string]int{})
+		l.check(t, generate((*choices)(&data)), map[string]int{})
 	})
 }

@@ -3,6 +3,7 @@ package meter_test
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -244,13 +245,14 @@ func FuzzRewrite(f *testing.F) {
 	for _, m := range invalidAlone() {
 		f.Add(m.Bytes())
 	}
-	f.Add(generate([]byte("a module is made of any bytes")))
+	f.Add(generate(rand.NewPCG(1, 0)))
 	f.Fuzz(func(t *testing.T, code []byte) {
 		valid := validate.Module(code)
 		r, err := meter.Rewrite(code, meter.Options{})
 		if err != nil {
 			for _, known := range []error{
-				meter.ErrInvalid, meter.ErrOperator, meter.ErrReserved, meter.ErrLimit, wasm.ErrMalformed,
+				meter.ErrInvalid, meter.ErrOperator, meter.ErrReserved, meter.ErrLimit, meter.ErrRepairs,
+				wasm.ErrMalformed,
 			} {
 				if errors.Is(err, known) {
 					return

@@ -30,6 +30,7 @@ type checker struct {
 	exported map[string]struct{}
 
 	bodies, segments int // seen in the code and the data section
+	selects          []wasm.ValueType
 
 	constant wasm.Instruction
 	body     body
@@ -38,7 +39,21 @@ type checker struct {
 // Module returns nil if a module is valid, and otherwise an [*Error]. The module is not modified or
 // retained. It is safe for concurrent use.
 func Module(module []byte) error {
+	_, err := Selects(module)
+	return err
+}
+
+// Selects is like [Module], and also returns the type of each select without an annotation, in the
+// order of the code. The type is 0 where unreachable code leaves it open.
+func Selects(module []byte) ([]wasm.ValueType, error) {
 	c := &checker{dataCount: noCount, exported: map[string]struct{}{}}
+	if err := c.module(module); err != nil {
+		return nil, err
+	}
+	return c.selects, nil
+}
+
+func (c *checker) module(module []byte) error {
 	sections, err := wasm.Open(module)
 	if err != nil {
 		return inFunction(err, outside)

@@ -287,6 +287,7 @@ func (b *body) choose() error {
 	if first == unknown {
 		first = second
 	}
+	b.selects = append(b.selects, first)
 	return b.pushOne(first)
 }
 

@@ -4,7 +4,7 @@
 // [Sections] iterates over the sections of a module, and a [Reader] reads the entries of a section
 // one value at a time. [Reader.Instruction] reads an operator with its immediates, and [Info]
 // returns its module-independent properties. The validator, the admission checks and the rewriter
-// share one operator table.
+// share one operator table. [AppendInstruction] writes an instruction again.
 //
 // # Strictness
 //
@@ -21,6 +21,5 @@
 // Package validate checks validity, and package admit enforces size limits.
 //
 // Proposals beyond Core 2.0 are errors: threads, exceptions, tail calls, garbage collection,
-// relaxed SIMD, multiple memories and 64-bit memories. The package builds no syntax tree and has no
-// encoder.
+// relaxed SIMD, multiple memories and 64-bit memories. The package builds no syntax tree.
 package wasm

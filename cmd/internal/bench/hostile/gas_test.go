@@ -60,3 +60,10 @@ func TestGasIsOneNumber(t *testing.T) {
 		t.Error("that is less than there was")
 	}
 }
+
+func text(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

@@ -176,6 +176,6 @@ func playedBy(group int) string {
 		29: "TestHostileTasksLeaveNothing",
 		39: "TestDamagedCompiledCode",
 		40: "TestModulesThatAreNotWhatTheyClaim",
-		41: "TestGeneratedModules",
+		41: "TestGeneratedModules (host/runtime)",
 	}[group]
 }
