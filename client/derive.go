@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/admit"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -249,8 +250,10 @@ func (b *Brain) boundedPlan(name string) (text []byte, factorMax int, err error)
 	return text, factorMax, nil
 }
 
+// planName includes the version of the sandbox's rewriting, so that a Program is derived again once
+// the sandbox avoids a further fault of its compiler.
 func (b *Brain) planName(key planKey) string {
-	parts := [][]byte{b.module[:], []byte(key.args)}
+	parts := [][]byte{b.module[:], []byte(key.args), []byte(admit.Rewriting)}
 	if key.many {
 		parts = append(parts, []byte("many"))
 	}
@@ -263,13 +266,16 @@ func (b *Brain) planName(key planKey) string {
 func (b *Brain) checkRegistered(args abi.Args, d *derived) error {
 	program := d.program.Digest()
 	var registered []string
+	sameProgram := false
 	for _, ref := range b.info.GetPlans() {
 		if !sameArgs(ref, args) {
 			continue
 		}
-		if bytes.Equal(ref.GetProgramDigest(), program[:]) &&
-			bytes.Equal(ref.GetPlanDigest(), d.digest[:]) {
-			return nil
+		if bytes.Equal(ref.GetProgramDigest(), program[:]) {
+			if bytes.Equal(ref.GetPlanDigest(), d.digest[:]) {
+				return nil
+			}
+			sameProgram = true
 		}
 		registered = append(registered, fmt.Sprintf("sha256:%.32x", ref.GetPlanDigest()))
 	}
@@ -277,10 +283,15 @@ func (b *Brain) checkRegistered(args abi.Args, d *derived) error {
 		return fmt.Errorf("%w: the node registered no Plan for public arguments %q",
 			ErrVerification, args.String())
 	}
-	return fmt.Errorf("%w: the Plan derived here for %q is %s, the node registered %s; client and "+
-		"node may be of different versions: install the node's release here, or have the author "+
-		"register the module again", ErrVerification, args.String(), d.digest,
-		strings.Join(registered, " and "))
+
+	cause := "client and node may be of different versions: install the node's release here, or have " +
+		"the author register the module again"
+	if !sameProgram {
+		cause = "their Programs differ too, so the node is dishonest, or the faulty sandbox of release 0.8.0 " +
+			"or earlier ran the module: upgrade the nodes, and have the author register a new version"
+	}
+	return fmt.Errorf("%w: the Plan derived here for %q is %s, the node registered %s; %s",
+		ErrVerification, args.String(), d.digest, strings.Join(registered, " and "), cause)
 }
 
 func sameArgs(ref *cerberusv1.PlanRef, args abi.Args) bool {

@@ -60,7 +60,8 @@ func (r *Registry) mayBe(key madeKey, plan abi.Digest) bool {
 
 func (r *Registry) missing(module, plan abi.Digest) error {
 	return fmt.Errorf("%w: %v do not reproduce the Plan %s of module %s; install the release that it was "+
-		"registered with, or a newer one", ErrVersion, r.cfg.Versions, plan.Short(), module.Short())
+		"registered with, or a newer one; if that was 0.8.0 or earlier, its sandbox may have run the module "+
+		"wrongly, and the author must build and register a new version", ErrVersion, r.cfg.Versions, plan.Short(), module.Short())
 }
 
 // find compiles with one version after the other until the Plan is the wanted one.
