@@ -174,8 +174,8 @@ type Attestation struct {
 const checkTimeout = 2 * time.Minute
 
 // Check runs a node's registration checks on a module file and its model, without a node or a
-// network. A rejected module is described in the report; an error means an unreadable file or
-// another local failure.
+// network. A rejected module is described in the report; an error means an unreadable file,
+// another local failure, or [ErrMiscompiled].
 func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
 	// Read one byte beyond the limit to detect an oversized file.
 	file, err := readUpTo(o.Module, abi.ModuleBytesMax+1)
@@ -200,7 +200,13 @@ func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, c.sandbox.Close(context.WithoutCancel(ctx))) }()
-	if err := c.run(ctx); err != nil {
+	if o.Request != nil || o.Data != "" {
+		if c.replay, err = newReplay(ctx, file); err != nil {
+			return nil, err
+		}
+		defer func() { err = errors.Join(err, c.replay.sandbox.Close(context.WithoutCancel(ctx))) }()
+	}
+	if err := cmp.Or(c.run(ctx), c.replay.failure()); err != nil {
 		return nil, err
 	}
 	if o.Data != "" && !c.report.Refused {
@@ -208,14 +214,17 @@ func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
 			return nil, fmt.Errorf("%s: %w", o.Data, err)
 		}
 	}
+	c.report.Warnings = append(c.report.Warnings, c.replay.warnings()...)
 	return c.report, nil
 }
 
 // checker holds the state of one call of [Check].
 type checker struct {
-	options  CheckOptions
-	file     []byte
-	sandbox  *runtime.Runtime
+	options CheckOptions
+	file    []byte
+	sandbox *runtime.Runtime
+	// replay is nil unless the author has given requests.
+	replay   *replay
 	registry *registry.Registry
 	engine   fhe.Engine
 	// last is the report of the last run.

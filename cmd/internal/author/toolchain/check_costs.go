@@ -18,7 +18,9 @@ const wordBytes = 8
 func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedPlan) error {
 	v := p.variant
 	plan := v.Compiled.Plan
-	prog, err := module.RunInfer(ctx, v.Args)
+	prog, err := replayed(ctx, c, module, func(m *runtime.Module) (*fhe.Program, error) {
+		return m.RunInfer(ctx, v.Args)
+	})
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()

@@ -83,7 +83,9 @@ func (c *checker) answer(
 	ctx context.Context, args abi.Args, request *hostcall.Request, s *Sample,
 ) (err error) {
 	p, m := c.programs[args.String()], c.report.manifest
-	s.Inputs, err = p.module.RunEncode(ctx, args, request)
+	s.Inputs, err = replayed(ctx, c, p.module, func(m *runtime.Module) (map[string][]float64, error) {
+		return m.RunEncode(ctx, args, request)
+	})
 	s.encode, s.Log, s.faulty = c.last, c.last.Log, !errors.As(err, new(*hostcall.DeclinedError))
 	if err == nil && m.Params == abi.ParamsForest {
 		var fractional bool
@@ -108,7 +110,9 @@ func (c *checker) answer(
 		return fmt.Errorf("a client would reject it: %w", err)
 	}
 	m.AddDecodedInput(results, s.Inputs)
-	a, err := p.module.WithRequest(request).RunDecode(ctx, args, results)
+	a, err := replayed(ctx, c, p.module, func(m *runtime.Module) (hostcall.Answer, error) {
+		return m.WithRequest(request).RunDecode(ctx, args, results)
+	})
 	if s.decode, s.Log, s.Outputs = c.last, s.Log+c.last.Log, results; err != nil {
 		return fmt.Errorf("decode: %w", err)
 	}

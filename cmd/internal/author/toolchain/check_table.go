@@ -74,6 +74,9 @@ func (c *checker) runTable(ctx context.Context) error {
 		if err == nil {
 			err = c.answerDocument(ctx, row.Request, s)
 		}
+		if err := c.replay.failure(); err != nil {
+			return fmt.Errorf("line %d: %w", row.Line, err)
+		}
 		if c.options.OnRow != nil {
 			c.options.OnRow(row.Line, row.Request, s)
 		}

@@ -30,8 +30,11 @@ with the expected column. An empty cell there means that the row must be
 refused. A row fails if it is wrong, traps or overflows, or if the error of
 encryption could make its decode fail.
 
+With --request or --data, check repeats the runs in an interpreter, to detect
+faults of the sandbox's compiler.
+
 The exit status is 0 if the module would be accepted, 2 if it would not, and 1
-if a row of --data fails.`
+if a row of --data fails or the interpreter gives another result.`
 
 func newCheck(env *cli.Env) *cobra.Command {
 	var request string
