@@ -36,6 +36,12 @@ func (r Range) refuses(v float64) bool {
 // limited reports whether there is a limit.
 func (r Range) limited() bool { return r.Min != nil || r.Max != nil }
 
+// TakesBooleans reports whether true and false may stand for 1 and 0. They may unless the range
+// reaches beyond those two.
+func (r Range) TakesBooleans() bool {
+	return !r.limited() || r.Min != nil && r.Max != nil && *r.Min >= 0 && *r.Max <= 1
+}
+
 // Contains reports whether a number is in the range, its limits included, or stands for a
 // missing value.
 func (r Range) Contains(v float64) bool {

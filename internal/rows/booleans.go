@@ -41,11 +41,7 @@ func (r *reader) takesBooleans(field string) bool {
 	}
 
 	for _, text := range r.texts.Languages {
-		low, high := text.Inputs[field].Min, text.Inputs[field].Max
-		if low == nil && high == nil {
-			continue
-		}
-		if low == nil || high == nil || *low < 0 || *high > 1 {
+		if !text.Inputs[field].TakesBooleans() {
 			return false
 		}
 	}

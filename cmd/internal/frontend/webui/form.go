@@ -249,6 +249,9 @@ func (f *form) hint(in about.Input) string {
 	case in.Max != nil:
 		limits = f.say("most", figure(*in.Max))
 	}
+	if in.Whole && limits != "" {
+		limits = f.say("whole", limits)
+	}
 	switch {
 	case limits == "":
 		return in.Unit

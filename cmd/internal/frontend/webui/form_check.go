@@ -109,7 +109,12 @@ func (f *form) readGroup(e *field) any {
 
 // readArray returns the elements of an array, or nil if it has a fault. People count them from 1.
 func (f *form) readArray(e *field) any {
-	elements, err := ingest.Array(e.Value)
+	read := ingest.Array
+	if e.TakesBooleans() {
+		read = ingest.Flags
+	}
+
+	elements, err := read(e.Value)
 	outside := slices.IndexFunc(elements, func(v float64) bool { return !e.Accepts(v) })
 
 	switch {

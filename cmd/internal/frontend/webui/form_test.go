@@ -316,3 +316,25 @@ func TestFormOfAnArrayAndABoolean(t *testing.T) {
 		}
 	}
 }
+
+func TestFormOfFlagsAndWholeNumbers(t *testing.T) {
+	m := &abi.Manifest{Name: "score", Request: []abi.Field{
+		{Name: "signs", Type: abi.FieldArray, Length: 2}, {Name: "rates", Type: abi.FieldArray, Length: 2},
+		{Name: "falls", Type: abi.FieldNumber},
+	}}
+	texts, err := about.ParseSource([]byte(`{"about":1,"languages":{"en":{"inputs":{
+		"signs":{"min":0,"max":1},"rates":{"min":0,"max":9},"falls":{"min":0,"max":9,"whole":true}}}}}`), m)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s, brain := newVisitor(t).server, described{m: m, texts: texts}
+	f := s.newForm("en", brain, fill("f0", "true false", "f1", "true 2", "f2", "2.5"))
+	_, err = f.request()
+
+	got := faults(f)
+	if err == nil || got["f0"] != "" || !strings.Contains(got["f1"], "Entry 1 is not a number") ||
+		!strings.Contains(got["f2"], "whole numbers, 0 to 9") {
+		t.Errorf("the faults are %v", got)
+	}
+}
