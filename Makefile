@@ -596,13 +596,15 @@ NEON_PACKAGES := ./fhe/native/kernel ./internal/language/mask ./internal/languag
 
 # Neoverse N1 has SDOT, and Cortex-A53 has no extension of Armv8.0.
 .PHONY: test-arm64
-test-arm64: ## Test the arm64 kernels under qemu-user; SLOW=1 adds the engines, the wheels and mixed questions
+test-arm64: ## Test the arm64 kernels and sandbox under qemu-user; SLOW=1 adds the engines, the wheels and mixed questions
 	emulate() { GOARCH=arm64 go test -vet=asmdecl -timeout 60m -exec "qemu-aarch64 -cpu $$1" "$${@:2}"; }
 	quick='^Test(Transforms|ElementWise|ChangeOfBasis|NEON.*|Narrow.*|Dot.*|MulAdd|Accumulate.*|KernelsAgree)$$'
 	emulate cortex-a53 -run "$$quick" -skip 'TestTransforms/.*/1[2-6]' $(NEON_PACKAGES)
 	emulate neoverse-n1 -run 'TestDot|TestGolden' ./internal/language/mask
 	emulate neoverse-n1 -run 'TestHashersAgree|KnownAnswers' ./internal/seal/garble
+	emulate neoverse-n1 -run 'TestFaults|TestSpilledOperands' ./host/admit/meter ./host/runtime
 	[[ -n '$(SLOW)' ]] || exit 0
+	emulate neoverse-n1 ./host/runtime -run TestGeneratedModules -modules 5000
 	emulate cortex-a53 ./internal/language/mask
 	emulate neoverse-n1 -skip TestCoverage $(NEON_PACKAGES)
 	emulate neoverse-n1 -short ./fhe/native ./fhe/scan ./internal/language/encoder
