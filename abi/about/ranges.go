@@ -28,8 +28,8 @@ type Range struct {
 	Whole bool `json:"whole,omitempty"`
 }
 
-// refuses reports whether clients refuse a request with the number.
-func (r Range) refuses(v float64) bool {
+// Refuses reports whether clients refuse a request with the number.
+func (r Range) Refuses(v float64) bool {
 	return !r.Accepts(v) || r.Whole && v != math.Trunc(v) && !r.meansMissing(v)
 }
 
@@ -127,7 +127,7 @@ func (e *RangeError) Error() string {
 func (e *RangeError) Converted() (unit string, v float64, ok bool) {
 	for _, unit := range slices.Sorted(maps.Keys(e.Range.OtherUnits)) {
 		v, err := strconv.ParseFloat(fmt.Sprintf("%.4g", e.Value*e.Range.OtherUnits[unit]), 64)
-		if err == nil && !math.IsInf(v, 0) && e.Range.Contains(v) && !e.Range.refuses(v) {
+		if err == nil && !math.IsInf(v, 0) && e.Range.Contains(v) && !e.Range.Refuses(v) {
 			return unit, v, true
 		}
 	}
@@ -149,7 +149,7 @@ func (s *Section) CheckNumbers(
 		if !in.limited() {
 			return nil
 		}
-		if v, ok := number(field, key); ok && in.refuses(v) {
+		if v, ok := number(field, key); ok && in.Refuses(v) {
 			at := field
 			if key != "" {
 				at += "." + key
@@ -165,7 +165,7 @@ func (s *Section) CheckNumbers(
 			}
 		}
 		if in := known[f.Name]; f.Type == abi.FieldArray && !in.Advisory {
-			if name, v, found := in.firstElement(f, number, in.refuses); found {
+			if name, v, found := in.firstElement(f, number, in.Refuses); found {
 				return &RangeError{Field: name, Value: v, Unit: in.Unit, Range: in.Range}
 			}
 		}

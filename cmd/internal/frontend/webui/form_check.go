@@ -115,7 +115,7 @@ func (f *form) readArray(e *field) any {
 	}
 
 	elements, err := read(e.Value)
-	outside := slices.IndexFunc(elements, func(v float64) bool { return !e.Accepts(v) })
+	outside := slices.IndexFunc(elements, e.Refuses)
 
 	switch {
 	case err != nil && err.Fault == ingest.ArrayShortened:
@@ -143,7 +143,7 @@ func (f *form) number(text string, in about.Input) (v float64, fault string) {
 		}
 		return 0, f.say("either", text, figure(min(point, comma)), figure(max(point, comma)))
 	}
-	if in.Accepts(v) {
+	if !in.Refuses(v) {
 		return v, ""
 	}
 	outside := &about.RangeError{Value: v, Range: in.Range}
