@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -42,6 +43,11 @@ func TestAnswersSayWhatTheClientComputed(t *testing.T) {
 	const notice = "computed by the client alone, and not attested: the label, speed\n"
 	w.run(exitOK, "ask trip km=40 hours=2", notice+"  attestation: rerun\n")
 	w.run(exitOK, "ask trip @trips.csv --out fares.csv", notice)
+	table, err := os.ReadFile("fares.csv")
+	if err != nil || strings.Count(string(table), "not attested: the label, speed") != 2 {
+		t.Errorf("the rows do not say what is not attested: %s, %v", table, err)
+	}
+
 	w.run(exitOK, "brains trip", "no attestation covers: the label, speed\n")
 
 	for _, line := range []string{"ask trip km=40 hours=2", "ask trip @trips.csv", "brains trip"} {

@@ -97,7 +97,7 @@ func printResult(env *cli.Env, r *client.Result, text, precision string) error {
 func briefAttestation(r *client.Result) string {
 	text := "  "
 	if r.ClientOnly != nil {
-		text = clientOnlyLine(r) + "  the rest was "
+		text = clientOnlyLine(r) + "  the rest uses values "
 	}
 
 	text += "computed on encrypted data; attestation: " + r.Attestation.String() + "\n"

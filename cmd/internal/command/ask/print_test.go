@@ -15,7 +15,7 @@ func TestAttestationSaysWhatItCovers(t *testing.T) {
 
 	r.ClientOnly = &about.ClientOnly{Label: true, Numbers: []string{"share", "fee"}}
 	const want = "  computed by the client alone, and not attested: the label, share, fee\n" +
-		"  the rest was computed on encrypted data; attestation: rerun\n"
+		"  the rest uses values computed on encrypted data; attestation: rerun\n"
 	if got := briefAttestation(r); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // A Layout is the columns of a result: "line", some of the table's columns, "answer", the answer's
@@ -183,6 +184,9 @@ func (l *Layout) Cells(a Answer) []string {
 		if !slices.Contains(l.Numbers, n.Name) {
 			notices = append(notices, n.Name+" = "+formatNumber(n.Value))
 		}
+	}
+	if a.ClientOnly != nil {
+		notices = append(notices, "not attested: "+display.ClientOnly(a.ClientOnly))
 	}
 	if n := a.NotGiven; n != nil {
 		notGiven = fmt.Sprintf("%d of %d: %s", len(n.Names), n.Of, strings.Join(n.Names, ", "))
