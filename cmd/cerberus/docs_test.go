@@ -139,7 +139,9 @@ func TestDocumentedTexts(t *testing.T) {
 		for field := range part.Fields() {
 			// The build or the import sets them.
 			if field.Anonymous || strings.HasPrefix(field.Name, "LongFace") ||
-				slices.Contains([]string{"Commitment", "Reasons", "Analysis", "Garbled"}, field.Name) {
+				slices.Contains([]string{
+					"Commitment", "Reasons", "Analysis", "Garbled", "ClientOnly", "Whole",
+				}, field.Name) {
 				continue
 			}
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")

@@ -107,7 +107,9 @@ func TestEveryGroupIsPlayed(t *testing.T) {
 		played[c.Group] = true
 	}
 	sources := ""
-	for _, pattern := range []string{"*_test.go", "../../../../host/admit/meter/*_test.go"} {
+	for _, pattern := range []string{
+		"*_test.go", "../../../../host/admit/meter/*_test.go", "../../../../host/runtime/*_test.go",
+	} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)
