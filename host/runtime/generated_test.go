@@ -60,6 +60,8 @@ func ending(trapped bool, memory []byte) string {
 // TestGeneratedModules compares the whole sandbox, in both of its engines, with the unmetered
 // module in wazero's interpreter and in Node.js.
 func TestGeneratedModules(t *testing.T) {
+	t.Parallel()
+
 	end := *firstSeed + *moduleCount
 	for first := *firstSeed; first < end; first += batchSize {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {

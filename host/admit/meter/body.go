@@ -84,8 +84,11 @@ const (
 	temporaryF32
 	temporaryF64
 	temporaryVector
-	// Repairs have several locals of each of these types.
-	operandI32
+)
+
+// Repairs have several locals of each of these types, from these places on.
+const (
+	operandI32    = temporaryVector + 1
 	operandI64    = operandI32 + 2
 	operandVector = operandI64 + 2
 )

@@ -18,8 +18,10 @@ func Spills(source Source, op wasm.Op) *Module {
 
 	var trials []int
 	if op == wasm.OpSelect {
-		for _, t := range sample(g.random, 120, []wasm.ValueType{wasm.I64, wasm.F32, wasm.F64, wasm.V128}) {
-			trials = append(trials, g.addTrial(op, wasm.FuncType{Params: list(t, t, wasm.I32), Results: list(t)}))
+		types := []wasm.ValueType{wasm.I64, wasm.F32, wasm.F64, wasm.V128}
+		for _, t := range sample(g.random, 120, types) {
+			selection := wasm.FuncType{Params: list(t, t, wasm.I32), Results: list(t)}
+			trials = append(trials, g.addTrial(op, selection))
 		}
 	}
 	for range 16 * len(info.Params) {

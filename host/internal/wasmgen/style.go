@@ -59,7 +59,7 @@ func favourites(r random, all []wasm.Op) []wasm.Op {
 	// Half are drawn by a name's verb first. Otherwise the dozens of loads and comparisons would
 	// crowd out the arithmetic that compilers fuse.
 	chosen := sample(r, pick(r, 1, 2, 4, 8), all)
-	for range len(chosen) {
+	for range chosen {
 		verb := pick(r, "add", "sub", "mul", "div", "rem", "and", "or", "xor", "shl", "shr", "extend")
 		for _, op := range sample(r, len(all), all) {
 			if does(op, verb) {

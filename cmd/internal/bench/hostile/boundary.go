@@ -257,20 +257,20 @@ func leftovers() []Case {
 			return module
 		}
 	}
-	count := expect(globalGet(0), 0) + num(1) + globalSet(0)
+	count := expect(getFirstGlobal, 0) + num(1) + globalSet(0)
 	add("global", "counts in a global", global(i32, num(0), count, ""))
 	add("exported global", "counts in an exported global",
 		global(i32, num(0), count, name("g")+"\x03\x00"))
 	add("wide global", "counts in an i64", global(i64, num64(-5),
-		expect64(globalGet(0), -5)+num64(1)+globalSet(0), ""))
+		expect64(getFirstGlobal, -5)+num64(1)+globalSet(0), ""))
 	add("global of a vector", "counts in a vector", global("\x7b", "\xfd\x0c"+times("\x00", 16),
-		expect(globalGet(0)+"\xfd\x1b\x00", 0)+"\xfd\x0c"+times("\x01", 16)+globalSet(0), ""))
+		expect(getFirstGlobal+"\xfd\x1b\x00", 0)+"\xfd\x0c"+times("\x01", 16)+globalSet(0), ""))
 	add("dropped segment", "drops a passive segment", func() []byte {
 		m := encode(num(0) + num(0) + num(4) + "\xfc\x08\x00\x00" + "\xfc\x09\x00")
 		return put(put(m.Bytes(), sectionDataCount, "\x01"), sectionData, "\x01\x01\x04abcd")
 	})
 	add("_initialize runs once", "counts the calls of its _initialize", func() []byte {
-		m := initialize(encode(expect(globalGet(0), 1), globalGet(0)+num(1)+add32+globalSet(0)))
+		m := initialize(encode(expect(getFirstGlobal, 1), getFirstGlobal+num(1)+add32+globalSet(0)))
 		return put(m.Bytes(), sectionGlobal, "\x01"+i32+"\x01"+num(0)+end)
 	})
 	add("clock", "wants the first reading of the clock to be the same", func() []byte {

@@ -66,7 +66,6 @@ func br(label int) string      { return "\x0c" + u32(label) }
 func get(local int) string     { return "\x20" + u32(local) }
 func set(local int) string     { return "\x21" + u32(local) }
 func tee(local int) string     { return "\x22" + u32(local) }
-func globalGet(i int) string   { return "\x23" + u32(i) }
 func globalSet(i int) string   { return "\x24" + u32(i) }
 
 func times(s string, n int) string { return strings.Repeat(s, n) }
@@ -213,3 +212,5 @@ func manifestFirst(module []byte) []byte {
 	manifest := whole[len(module):]
 	return w.Cat(module[:head], manifest, module[head:])
 }
+
+const getFirstGlobal = "\x23\x00"

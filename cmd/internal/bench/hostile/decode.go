@@ -93,7 +93,7 @@ func samples() []sample {
 		"\xfd\x0b\x04\x00") // v128.store
 	numbers := w.Cat(put(put(put(encode(
 		"\x44"+times("\x00", 6)+"\xf0\x3f"+"\x44"+times("\x00", 8)+"\xa3\xb6"+drop+ // 1/0, as f32
-			globalGet(0)+num64(1)+"\x7c"+globalSet(0)+
+			getFirstGlobal+num64(1)+"\x7c"+globalSet(0)+
 			num(0)+num(0)+num(4)+"\xfc\x08\x00\x00"+"\xfc\x09\x00"). // memory.init, data.drop
 		Bytes(), sectionGlobal, "\x02"+i64+"\x01"+num64(7)+end+"\x7f\x00"+num(3)+end),
 		sectionDataCount, "\x02"), sectionData, "\x02\x01\x04abcd\x00"+num(64)+end+"\x02xy"))

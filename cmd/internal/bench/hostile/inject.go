@@ -41,7 +41,7 @@ type invalid struct {
 // no table and no segments; code gives its encode a body, twoGlobals adds two globals.
 func invalids(plain []byte, code, twoGlobals func(string) []byte) []invalid {
 	return []invalid{
-		{"global 0 of 0 is read", "reads a global that is not there", code(globalGet(0) + drop)},
+		{"global 0 of 0 is read", "reads a global that is not there", code(getFirstGlobal + drop)},
 		{
 			"global 0 of 0 is written", "writes the gas where there is no global",
 			code(num64(1<<62) + globalSet(0)),
@@ -68,7 +68,7 @@ func invalids(plain []byte, code, twoGlobals func(string) []byte) []invalid {
 		},
 		{
 			"global 0 of 0 in an initialiser", "begins a global with the gas",
-			put(plain, sectionGlobal, "\x01"+i64+"\x00"+globalGet(0)+end),
+			put(plain, sectionGlobal, "\x01"+i64+"\x00"+getFirstGlobal+end),
 		},
 		{"function 4 of 4 is called", "calls one function beyond the last", code(call(4))},
 		{"function 5 of 4 is called", "calls two functions beyond the last", code(call(5))},

@@ -319,11 +319,13 @@ func TestFormOfAnArrayAndABoolean(t *testing.T) {
 
 func TestFormOfFlagsAndWholeNumbers(t *testing.T) {
 	m := &abi.Manifest{Name: "score", Request: []abi.Field{
-		{Name: "signs", Type: abi.FieldArray, Length: 2}, {Name: "rates", Type: abi.FieldArray, Length: 2},
+		{Name: "signs", Type: abi.FieldArray, Length: 2},
+		{Name: "rates", Type: abi.FieldArray, Length: 2},
 		{Name: "falls", Type: abi.FieldNumber},
 	}}
 	texts, err := about.Parse([]byte(`{"about":1,"languages":{"en":{"inputs":{
-		"signs":{"min":0,"max":1},"rates":{"min":0,"max":9},"falls":{"min":0,"max":9,"whole":true}}}}}`))
+		"signs":{"min":0,"max":1},"rates":{"min":0,"max":9},
+		"falls":{"min":0,"max":9,"whole":true}}}}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
