@@ -31,8 +31,8 @@ func TestCheckNoticesAFaultyCompiler(t *testing.T) {
 	write(t, rows, "a,b\n1,1\n7,1\n")
 
 	for phase, brain := range map[string]small{
-		"line 3: the sandbox runs the module wrongly: encode": {encode: "if (v[0] == 7) v[1] = " + constant},
-		"line 3: the sandbox runs the module wrongly: decode": {value: "v[0] == 7 ? " + constant + " : y"},
+		"line 3: the sandbox runs the module wrongly: encode": {encode: "if (v[0] == 7) v[1] *= " + constant},
+		"line 3: the sandbox runs the module wrongly: decode": {value: "v[0] == 7 ? y * " + constant + " : y"},
 	} {
 		brain.weights, brain.in, brain.out, brain.plain = []float64{1, 1}, 100, 200, true
 		module := brain.build(t).ModulePath
