@@ -248,7 +248,12 @@ func TestTLSAndPassword(t *testing.T) {
 	for _, c := range []struct {
 		roots          *x509.CertPool
 		password, want string
-	}{{trusted, "sesame", "<nil>"}, {trusted, "barley", PasswordEnv}, {nil, "sesame", "certificate"}} {
+	}{
+		{trusted, "sesame", "<nil>"},
+		{trusted, "barley", PasswordEnv},
+		// With nil, loading the system's roots would count towards the timeout of the dial.
+		{x509.NewCertPool(), "sesame", "certificate"},
+	} {
 		store := dial(t, strings.Replace(s.URL, "redis", "rediss", 1)+"/2", c.password)
 		store.client.Options().TLSConfig.RootCAs = c.roots
 		if got := fmt.Sprint(store.Check(t.Context())); !strings.Contains(got, c.want) {
