@@ -5,7 +5,7 @@ import "github.com/cerberus-host/cerberus/host/admit/wasm"
 // allTypes lists the value types. A module has one mutable global of each, in this order.
 const allTypes = wasm.Types("\x7f\x7e\x7d\x7c\x7b\x70\x6f")
 
-// A style is what one module favours.
+// A style is the swarm configuration of one module: its types, operators and weights.
 type style struct {
 	// types are those of locals, parameters and statements. Repeated ones are more frequent.
 	types []wasm.ValueType

@@ -9,8 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// replayGas bounds the gas of all runs that a check repeats. The interpreter needs some seconds for
-// that much.
+// replayGas bounds the gas of all runs that a check repeats, because the interpreter is far slower
+// than compiled code.
 const replayGas = 500_000_000
 
 // ErrMiscompiled is returned when the compiled module and the interpreted one differ.
@@ -25,7 +25,7 @@ type replay struct {
 	module *runtime.Module
 	last   runtime.Report
 
-	// gas is what is left of replayGas. skipped counts the runs that needed more.
+	// gas is the remaining budget, from replayGas. skipped counts the runs that needed more.
 	gas           uint64
 	runs, skipped int
 	// err is the first difference or failure.
