@@ -52,8 +52,8 @@ type Section struct {
 	Analysis *Analysis `json:"analysis,omitempty"`
 	// Garbled is nil unless the author of sealed exact trees allows garbled rows.
 	Garbled *Garbled `json:"garbled,omitempty"`
-	// ClientOnly is what the build of a Brain of package calc has found; for other Brains it is not
-	// known. The entries are not sanitised: read them with [Section.ClientOnlyFor].
+	// ClientOnly lists the answers that depend on no decrypted value. Only package calc records
+	// them. The entries are not sanitised: read them with [Section.ClientOnlyFor].
 	ClientOnly []ClientOnly `json:"client_only,omitempty"`
 }
 

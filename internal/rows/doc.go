@@ -13,7 +13,7 @@
 // A category matches in any case, and as the same number or Boolean in another spelling.
 //
 // An array is one cell, or a column for each element. A Boolean can be any of its usual spellings.
-// It is no number for a field whose range reaches beyond 0 to 1.
+// A numeric field accepts one only if its range lies within 0 to 1.
 //
 // [Values] and [Loosen] read NAME=VALUE pairs and JSON requests by the same rules as cells.
 //

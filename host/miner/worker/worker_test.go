@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/host/wasmtest"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
@@ -181,5 +182,24 @@ func TestFailuresSayWhoseFaultTheyAre(t *testing.T) {
 	fault{name: "too late", cause: worker.CauseDeadline}.check(t, err)
 	if _, err := worker.New(b.cfg).Run(t.Context(), b.task); err != nil {
 		t.Errorf("the task itself: %v", err)
+	}
+}
+
+// An earlier release admitted a segment that overflows its table, so a store may hold one.
+func TestStoredModuleIsAdmittedAgain(t *testing.T) {
+	b := newBench(t)
+	w := worker.New(b.cfg)
+
+	m := wasmtest.Brain(nil, nil, nil)
+	m.TableSize, m.Elements = 2, []int{0, 1, 2}
+	refused := b.task
+	refused.Module = b.put(wasmtest.Attach(t, m.Bytes()))
+
+	_, err := w.Run(t.Context(), refused)
+	want := fault{name: "refused", cause: worker.CauseProgram, is: abi.ErrModule, retryable: true}
+	want.check(t, err)
+
+	if _, err := w.Run(t.Context(), b.task); err != nil {
+		t.Errorf("the task of another module: %v", err)
 	}
 }

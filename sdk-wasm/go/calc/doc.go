@@ -58,10 +58,10 @@
 // # Whole numbers
 //
 // Booleans, categories, comparisons, the results of Round, Floor and Ceil, and fields that
-// [Brain.Whole] declares are whole. So is what follows from them and from whole constants by sums,
-// products, powers, Min, Max, Abs, Clamp, [If], picks and lookups. Decrypt rounds such a value, so
-// a score that equals a limit gets a settled label. The build warns of other values that may equal
-// a limit.
+// [Brain.Whole] declares are whole. Sums, products, powers, Min, Max, Abs, Clamp, [If], picks and
+// lookups of whole values and constants are whole too. Decrypt rounds a whole value, so a score
+// that equals a limit gets a settled label. The build warns of other values that may equal a
+// limit.
 //
 // The numbers of a secret table are never taken to be whole. To declare that, call Round on them.
 //
