@@ -185,8 +185,8 @@ type Client struct {
 	described describedModules
 
 	keyring *keyring.Keyring
-	// renewAllKeys is set by tests, whose Brains qualify for neither renewal nor controls.
-	renewAllKeys bool
+	// keepKeys and anyControls are set by tests, whose Brains have small keys and no controls.
+	keepKeys, anyControls bool
 }
 
 // New creates a client, and generates its signing key if neither cfg nor the store has one. It

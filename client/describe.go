@@ -95,7 +95,7 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 
 	d := &Description{brain: b, record: found.GetBrain()}
 	if b.Sealed() {
-		d.renewsKeys = c.renewsModule(module)
+		d.renewsKeys = renewsModule(module)
 		d.garbledBytes = garbledBytesOf(module)
 	}
 	return d, nil

@@ -102,7 +102,6 @@ func TestStorageOpensNoSecondAnswer(t *testing.T) {
 	r := &sealedRig{brain: blindtest.New(t), memberRig: startMembers(t, 3, 1)}
 	r.seal(t, r.author, r.brain, client.SealTerms{Members: r.members, Anybody: new(uint64(100))})
 	u := r.asker(t)
-	u.RenewAllKeys(true)
 	b := u.open(t, "risk")
 
 	opened := 0

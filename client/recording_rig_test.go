@@ -183,7 +183,8 @@ func (r *recording) must(err error) {
 
 func (r *recording) newClient() {
 	r.client = r.rig.userBy(r.config)
-	r.client.RenewAllKeys(r.scenario.renew)
+	r.client.KeepKeys(!r.scenario.renew)
+	r.client.AllowAnyControls()
 	r.client.SetFree(8<<30, 8<<30)
 }
 

@@ -57,7 +57,7 @@ func (b *Brain) parseControls(ctx context.Context, s Stream) ([]control, error) 
 	}
 
 	size := 0
-	if b.sealed != nil && (b.sealed.plans.Shuffles() || b.client.renewAllKeys) {
+	if b.sealed != nil && (b.sealed.plans.HasControls() || b.client.anyControls) {
 		_, size = b.sealed.plans.BlockSize()
 	}
 	switch {
@@ -67,7 +67,7 @@ func (b *Brain) parseControls(ctx context.Context, s Stream) ([]control, error) 
 	case size < 2:
 		return nil, fmt.Errorf("%w: controls need sealed exact trees or a sealed linear model with "+
 			"blocks, which %s is not", ErrUsage, b.name)
-	case b.recipe() == nil && !b.client.renewAllKeys:
+	case b.recipe() == nil && !b.client.anyControls:
 		// An author's own decode could widen the tolerance for scores of its choice.
 		return nil, fmt.Errorf("%w: controls need a model from `cerberus brain import` of this release or "+
 			"an earlier one, which %s is not; its author can import a rules file", ErrUsage, b.name)

@@ -81,7 +81,6 @@ func plainAnswer(size, rows int, steps func(slot int) int64) (answer []byte) {
 // shuffles has a member answer each slot with its index.
 func (r *streamRig) shuffles(t *testing.T) {
 	u, table := r.sell(t, 1, "0.01", 1e6), new(tally).stream(t, 128, func(int) float64 { return 0 })
-	u.RenewAllKeys(true)
 	r.answerSlots(t, u, func(slot int) int64 { return int64(slot) })
 	var got []float64
 	table.Journal, table.OnAnswers = "run", func(answers []client.RowAnswer) error {
@@ -118,7 +117,7 @@ func knownRows(n int) (controls []client.Control) {
 func (r *streamRig) quotaShrinks(t *testing.T) {
 	for keys, controls := range map[int][]client.Control{1: nil, 2: knownRows(200)} {
 		u, y := r.sell(t, 1, "0.01", 1e6), new(tally)
-		u.RenewAllKeys(true)
+		u.AllowAnyControls()
 		u.beforeCall(func() {
 			r.set(t, u.terms.Name, client.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 40}})
 		})
@@ -142,7 +141,7 @@ func (r *streamRig) checksControls(t *testing.T) {
 	if err := u.brain.AskStream(t.Context(), table); !errors.Is(err, client.ErrUsage) {
 		t.Errorf("without renewed keys: %v", err)
 	}
-	u.RenewAllKeys(true)
+	u.AllowAnyControls()
 	for i := range 32 {
 		table.Controls = append(table.Controls, client.Control{
 			Request: fmt.Appendf(nil, `{"x": -0.%02d1}`, i), Numbers: map[string]float64{"score": 3},
@@ -192,7 +191,7 @@ func refuseRun(t *testing.T, reason api.Reason) (*http.Response, error) {
 // keepsControls has a member shorten a block, lose that session, and then take the whole block.
 func (r *streamRig) keepsControls(t *testing.T) {
 	u, y := r.sell(t, 1, "0.01", 1e6), new(tally)
-	u.RenewAllKeys(true)
+	u.AllowAnyControls()
 	budget := &takenBudget{limit: 200_000}
 	b, err := u.brain.Paying(client.Payment{MaxPrice: "0.01", Budget: budget})
 	if err != nil {

@@ -68,7 +68,6 @@ func (r *streamRig) renewsKeys(t *testing.T) {
 	process := func(store client.Store, rows, keys, left int) {
 		t.Helper()
 		c, b := r.reopen(t, u, store, u.terms.Name)
-		c.RenewAllKeys(true)
 		if err := b.AskStream(t.Context(), new(tally).stream(t, rows, blockX)); err != nil {
 			t.Fatal(err)
 		}
@@ -96,9 +95,10 @@ func (r *streamRig) resumesOldJournal(t *testing.T) {
 	u, y := r.sell(t, 1, "0.01", 16), new(tally)
 	table := y.stream(t, 16, blockX)
 	table.Journal = "run"
+	u.KeepKeys(true)
 	interrupt(t, u.brain, table)
 	rewrite(t, u.store, "tables", `"(question|time|answer|booked)":[^,]*,`, "")
-	u.RenewAllKeys(true)
+	u.KeepKeys(false)
 	table.JournalDir = t.TempDir()
 	if err := u.brain.AskStream(t.Context(), table); err != nil {
 		t.Fatal(err)

@@ -116,7 +116,7 @@ func (c *Client) sealStatus(
 	}
 	if module, manifest := c.sealedModule(ctx, s); manifest != nil {
 		status.Version = manifest.Version
-		status.RenewsKeys = new(c.renewsModule(module))
+		status.RenewsKeys = new(renewsModule(module))
 		status.GarbledBytes = garbledBytesOf(module)
 	}
 	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {

@@ -84,7 +84,7 @@ func (b *Brain) ckksConfig(rows int, controls []control) ckks.Config {
 	return ckks.Config{
 		Env: &c.env, Keyring: c.keyring, Blobs: c.blobs, FreeMemory: c.freeMemory,
 		Brain: sealedGuest{b, controls}, Name: b.name, Module: &b.sealed.plans, Digest: b.module,
-		Analysis: b.analysis(), KeyName: b.keyName, RenewAll: c.renewAllKeys,
+		Analysis: b.analysis(), KeyName: b.keyName, KeepKeys: c.keepKeys,
 		// A job brings its identity along, and may get a new directory for each run.
 		DurableStore: onDisk && c.config.Identity == nil,
 		Rows:         rows, Controls: len(controls),

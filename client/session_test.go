@@ -17,7 +17,6 @@ import (
 
 func (r *streamRig) preparesAhead(t *testing.T) {
 	u, y, h := r.sell(t, 1, "0.01", 1e6), new(tally), new(heard)
-	u.RenewAllKeys(true)
 	s := u.brain.NewSession()
 	for _, rows := range []int{1, 64, 64, 1, 64, 64, 16, 2} {
 		table := y.stream(t, y.rows+rows, blockX)

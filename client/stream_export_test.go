@@ -16,8 +16,11 @@ func (c *Client) RankMembers(s *Seal) (ranked []abi.Address) {
 	return ranked
 }
 
-// RenewAllKeys sets whether the client renews the keys of every sealed Brain.
-func (c *Client) RenewAllKeys(all bool) { c.renewAllKeys = all }
+// KeepKeys sets whether the client keeps small keys, as it does large ones.
+func (c *Client) KeepKeys(keep bool) { c.keepKeys = keep }
+
+// AllowAnyControls permits controls in the blocks of every sealed Brain.
+func (c *Client) AllowAnyControls() { c.anyControls = true }
 
 func (c *Client) RevokeKeySet(ctx context.Context, set abi.Digest) { c.keyring.Revoke(ctx, set) }
 

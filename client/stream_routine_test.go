@@ -143,7 +143,7 @@ func (r *streamRig) resumesWithNewStore(t *testing.T) {
 		table := y.stream(t, 16, blockX)
 		table.Journal, table.JournalDir = "run", filepath.Join(t.TempDir(), "journal")
 		first, b := r.reopen(t, u, client.NewMemStore(), u.terms.Name)
-		first.RenewAllKeys(renewed)
+		first.KeepKeys(!renewed)
 		interrupt(t, b, table)
 		first.Close()
 		second, b := r.reopen(t, u, client.NewMemStore(), u.terms.Name)
@@ -171,6 +171,7 @@ func (r *streamRig) cleansUpAfterKill(t *testing.T) {
 	u, y := r.sell(t, 1, "1", 99), new(tally)
 	table := y.stream(t, 16, blockX)
 	table.Journal, table.JournalDir = "run", t.TempDir()
+	u.KeepKeys(true)
 	u.around = func(*cerberusv1.RunRequest, sendFunc) (*http.Response, error) {
 		u.killed.Store(true)
 		return nil, context.Canceled

@@ -15,6 +15,9 @@ const (
 	KeyScoresMax = 4096
 	// coefficientsPerScore is the least ratio of a key's coefficients to those scores.
 	coefficientsPerScore = 4
+	// renewedKeyBytesMax bounds the evaluation keys that are renewed. That is 64 KiB for each of
+	// KeyScoresMax scores, or about the traffic of a row in a network's block.
+	renewedKeyBytesMax = 256 << 20
 
 	keyWrapLabel = "cerberus client journal key wrap v1"
 )
@@ -29,7 +32,12 @@ func (t *Table) storedKey(p *plan) keyring.Order {
 	return keyring.Order{Name: t.cfg.KeyName, Params: p.face.Params, Need: p.face.Keys}
 }
 
-func (t *Table) renews(p *plan) bool { return t.cfg.RenewAll || renewable(p.face) }
+func (t *Table) renews(p *plan) bool {
+	if t.cfg.KeepKeys {
+		return alwaysRenewed(p.face)
+	}
+	return renewable(p.face)
+}
 
 // ring returns the source of a Plan's keys. Single rows and short tables share the store's key with
 // other processes. A table that uses up a key has its own ring, so that it revokes no shared key.

@@ -186,14 +186,25 @@ func (m *Module) LargestErrors(analysis about.Analysis) map[string]float64 {
 // RenewsKeys reports whether the keys of all Plans are renewed.
 func (m *Module) RenewsKeys() bool { return m.faces == nil || RenewsKeys(m.faces) }
 
-// Shuffles reports whether the module has blocks with their rows in a secret order.
-func (m *Module) Shuffles() bool { return m.block != nil && renewable(m.block.face) }
+// HasControls reports whether blocks can have controls. Those need the secret order that comes with
+// a renewed key, and a tight bound on the error, which only forests and linear models state.
+func (m *Module) HasControls() bool { return m.block != nil && alwaysRenewed(m.block.face) }
 
 // RenewsKeys is [Module.RenewsKeys] for a module that has not been loaded.
 func RenewsKeys(faces *face.Module) bool { return renewable(faces.Row) && renewable(faces.Block) }
 
 // renewable reports whether the keys for a face, which may be nil, are cheap to replace.
-func renewable(f *face.Face) bool { return f == nil || f.Forest != nil || f.Keys.IsEmpty() }
+// Those for bootstrapping exceed the limit in every secure parameter set.
+func renewable(f *face.Face) bool {
+	if f == nil || alwaysRenewed(f) {
+		return true
+	}
+	return !f.Params.Bootstraps() && f.Keys.Bytes(f.Params) <= renewedKeyBytesMax
+}
+
+// alwaysRenewed reports whether a face has no evaluation keys, or a forest, whose inputs for the
+// rows of one key are larger than that key.
+func alwaysRenewed(f *face.Face) bool { return f.Forest != nil || f.Keys.IsEmpty() }
 
 // scoresPerRow returns the number of scores that are decrypted for a row.
 func (m *Module) scoresPerRow() (n int) {

@@ -92,7 +92,50 @@ func TestLimitKeyUseResumesOnlySmallBlocks(t *testing.T) {
 
 func TestLimitKeyUseRefusesLastingKey(t *testing.T) {
 	opts := Options{LimitKeyUse: true, Params: fhe.ParamsByName}
-	if _, err := Load(readFaces(t), opts); !errors.Is(err, ErrKeyNotRenewed) {
+	if _, err := Load(readFaces(t, blindtest.WithLastingKey(t)), opts); !errors.Is(err, ErrKeyNotRenewed) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// withKeyBytes returns a copy of a face with the fewest rotation keys that exceed a size.
+func withKeyBytes(t *testing.T, f face.Face, size int64) *face.Face {
+	t.Helper()
+	var err error
+	if f.Params, err = fhe.ParamsByName("ckks-14"); err != nil {
+		t.Fatal(err)
+	}
+
+	f.Keys = fhe.KeyNeed{Relin: true}
+	for element := uint64(5); f.Keys.Bytes(f.Params) <= size; element += 4 {
+		f.Keys.Galois = append(f.Keys.Galois, element)
+	}
+	return &f
+}
+
+func TestRenewalDependsOnSize(t *testing.T) {
+	small := readFaces(t, blindtest.WithBlock(t))
+	large := withKeyBytes(t, *small.Row, renewedKeyBytesMax)
+	largest := *large
+	largest.Keys.Galois = large.Keys.Galois[1:]
+	forest := withKeyBytes(t, *readFaces(t, blindtest.WithForest(t)).Row, renewedKeyBytesMax)
+
+	for name, tt := range map[string]struct {
+		faces face.Module
+		want  bool
+	}{
+		"small keys":         {*small, true},
+		"at the limit":       {face.Module{Row: &largest}, true},
+		"beyond the limit":   {face.Module{Row: large}, false},
+		"only in the block":  {face.Module{Row: small.Row, Block: large}, false},
+		"a forest beyond it": {face.Module{Row: forest}, true},
+	} {
+		if got := RenewsKeys(&tt.faces); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+
+	m, err := Load(small, Options{Params: fhe.ParamsByName})
+	if err != nil || m.HasControls() {
+		t.Errorf("renewal alone permits controls; %v", err)
 	}
 }

@@ -45,8 +45,8 @@ type Config struct {
 	KeyName string
 	// DurableStore means that later runs are expected to find the same store.
 	DurableStore bool
-	// RenewAll renews the keys of every Plan. It is for tests.
-	RenewAll bool
+	// KeepKeys treats small evaluation keys like large ones. It is for tests.
+	KeepKeys bool
 
 	// Rows is the length of the table, or 0 if it is unknown. Controls is the number of known rows.
 	Rows, Controls int

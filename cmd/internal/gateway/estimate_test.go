@@ -55,7 +55,12 @@ func (r *reviewer) want(estimates ...string) {
 // sell seals "risk" at 0.001 units with a quota, and returns the seal's slot.
 func (r *rig) sell(quota uint64) uint64 {
 	r.tb.Helper()
-	b, terms := blindtest.New(r.tb, blindtest.WithBlock(r.tb)), r.terms(quota)
+	return r.sellBrain(blindtest.New(r.tb, blindtest.WithBlock(r.tb)), quota)
+}
+
+func (r *rig) sellBrain(b *blindtest.Brain, quota uint64) uint64 {
+	r.tb.Helper()
+	terms := r.terms(quota)
 	terms.Price = "0.001"
 	status, err := r.admin.PublishSealedBrain(r.tb.Context(), b.Module, b.Model, terms)
 	r.check(err)
@@ -89,7 +94,7 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 		r.writes.Load() != 0 {
 		t.Errorf("%v after %d vouchers", err, r.writes.Load())
 	}
-	r.want("30 at 0.001 quota key_not_renewed")
+	r.want("30 at 0.001 quota")
 	r.refuse = "none"
 	_, err := g.Rows(t.Context(), riskTable(20))
 	r.check(err)
@@ -111,7 +116,7 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 	_, err = r.admin.SetSeal(t.Context(), "risk", client.SealTerms{Valid: 1})
 	r.check(err)
 	g, r.refuse = r.gateway(options), "0.002"
-	for _, want := range []string{"2 at 0.002 expiry key_not_renewed", "2 at 0.002"} {
+	for _, want := range []string{"2 at 0.002 expiry", "2 at 0.002"} {
 		_, _ = g.Rows(t.Context(), riskTable(2)) // declined
 		r.want(want)
 	}
@@ -126,7 +131,7 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 	kept.Name = "kept"
 	sheet, err := r.gateway(options).Rows(t.Context(), kept)
 	// The last two rows are asked concurrently, so either may find the balance too low.
-	if r.want("2 at 0.4 price_rose balance key_not_renewed"); err == nil ||
+	if r.want("2 at 0.4 price_rose balance"); err == nil ||
 		sheet.Price != "0.4" && sheet.Price != "0.8" {
 		t.Errorf("a balance for 2 rows paid %s, and %v", sheet.Price, err)
 	}
@@ -134,12 +139,13 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 
 func TestKeyThatIsNotRenewed(t *testing.T) {
 	r := &reviewer{rig: newRig(t)}
-	r.sell(30)
+	r.sellBrain(blindtest.New(t, blindtest.WithLastingKey(t)), 30)
 	g := r.gateway(gateway.Options{Budget: "1", Confirm: r.confirm})
 
-	answer, err := g.Ask(t.Context(), gateway.Question{Name: "risk", Request: []byte(`{"x": 0.5}`)})
+	answer, err := g.Ask(t.Context(), gateway.Question{Name: "risk", Request: []byte(`{"x": 0}`)})
 	r.check(err)
-	sheet, err := g.WithoutLongBlocks().Rows(t.Context(), riskTable(2))
+	table := gateway.Table{Name: "risk", Data: []byte("x\n0\n0\n")}
+	sheet, err := g.WithoutLongBlocks().Rows(t.Context(), table)
 	r.check(err)
 	r.want("1 at 0.001 key_not_renewed", "2 at 0.001")
 
@@ -202,7 +208,7 @@ func TestPriceRisesWithinATable(t *testing.T) {
 			if len(r.seen) == 2 && r.seen[1] == fmt.Sprintf("%d at 0.002 price_rose", rows) {
 				r.seen[1] = rest
 			}
-			if first := fmt.Sprintf("%d at 0.001 key_not_renewed", rows); test.asked {
+			if first := fmt.Sprintf("%d at 0.001", rows); test.asked {
 				r.want(first, rest)
 			} else {
 				r.want(first)

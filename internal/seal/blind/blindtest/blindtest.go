@@ -92,6 +92,17 @@ func WithBlock(tb testing.TB) func(*Brain) {
 	}
 }
 
+// WithLastingKey returns the change to a parameter set for bootstrapping, whose keys are never
+// renewed. The range flag is then 2x, so only x = 0 is answered.
+func WithLastingKey(tb testing.TB) func(*Brain) {
+	tb.Helper()
+	return func(b *Brain) {
+		b.Manifest.Params, b.Manifest.CheckedBy = "insecure-10b", abi.CheckRerun
+		b.Manifest.Outputs = append(b.Manifest.Outputs, face.FlagOutput())
+		b.Face = faceOf(tb, b, squeeze.Version6)
+	}
+}
+
 // check returns a function that ends the test on an error.
 func check[T any](tb testing.TB) func(T, error) T {
 	tb.Helper()
@@ -133,6 +144,11 @@ func faceOf(tb testing.TB, brain *Brain, version squeeze.Version) *face.Face {
 	if err := b.Output("y", node(b.MulPlain(square, weights))); err != nil {
 		tb.Fatal(err)
 	}
+	if m.Bootstraps() {
+		if err := b.Output(face.Flag, node(b.Add(x, x))); err != nil {
+			tb.Fatal(err)
+		}
+	}
 	prog := check[*fhe.Program](tb)(b.Finish())
 	c := check[*fhe.Compiled](tb)(squeeze.CompileWith(prog, fhe.ReadModel(brain.Model), encode.New(),
 		version.OptionsFor(m, nil)))
@@ -151,6 +167,7 @@ const (
 	callResult
 	callLabel
 	callAnswer
+	callAdd
 )
 
 // code returns the module without its sections.
@@ -176,10 +193,16 @@ func (b *Brain) code() []byte {
 		table := call(callModel, "", pair(2, 1), pair(0, b.Manifest.Model.Tensors[0].Count()))
 		result = call(callLast, "", x, table, pair(len(names), len(b.shape)), w.I32Const(0))
 	}
+	infer, data := call(callOutput, drop, y, result), names+string(words(b.shape))
+	if b.Manifest.Bootstraps() {
+		flag := pair(len(data), len(face.Flag))
+		infer = w.Cat(infer, call(callOutput, drop, flag, call(callAdd, "", x, x)))
+		data += face.Flag
+	}
 	m := w.Brain(
 		w.Cat(call(callNumber, trapIf, pair(0, 1), pair(0, 0), w.I32Const(buffer)),
 			call(callPut, trapIf, pair(0, 1), w.I32Const(0), pair(buffer, 1))),
-		call(callOutput, drop, y, result),
+		infer,
 		w.Cat(b.errorRun(y, pair(3, 3), pair(8, 5), buffer),
 			call(callResult, drop, y, pair(buffer, b.Manifest.Outputs[0].Length)),
 			score, []byte(ifPositive),
@@ -201,10 +224,12 @@ func (b *Brain) code() []byte {
 		i.Module = abi.ImportModule
 		m.Import(i)
 	}
+	if b.Manifest.Bootstraps() {
+		m.Import(w.Import{Module: abi.ImportModule, Name: "add", Params: w.I64 + w.I64, Results: w.I64})
+	}
 	const dataSection = 11
 	m.Extra = append(m.Extra,
-		w.Section(dataSection, []byte{1, 0}, w.I32Const(0), []byte(end),
-			w.Name(names+string(words(b.shape)))))
+		w.Section(dataSection, []byte{1, 0}, w.I32Const(0), []byte(end), w.Name(data)))
 	return m.Bytes()
 }
 
