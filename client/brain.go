@@ -79,6 +79,12 @@ type OpenOptions struct {
 	LimitKeyUse bool
 	// Garbled chooses between the protocols of sealed exact trees. Empty means [GarbledAuto].
 	Garbled GarbledMode
+	// Isolated keeps a sealed Brain's result that reaches the vendor from exposing the rows of other
+	// questions or streams. Garbled rows are then used as with [GarbledAlways], unless they are absent
+	// or Garbled is [GarbledNever]. Otherwise each question or stream has its own keys, except for the
+	// blocks that its journal has recorded, and large keys are refused with [ErrUsage]. If Garbled is
+	// empty, a name that was opened in this way with garbled rows is refused without them.
+	Isolated bool
 	// Shareable lets the answers of a public Brain be passed on together with their proofs, which
 	// could otherwise reveal the secret key. It implies [AttestWait]. Scores are rounded to their
 	// proven error before decode sees them, which widens that error by half, and keys are renewed.
@@ -228,10 +234,10 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		again: newRepeater(), shareable: opts.Shareable,
 	}
 	if s != nil {
-		return b.openSealed(ctx, s, opts, pin != nil, ahead)
+		return b.openSealed(ctx, name, s, opts, pin != nil, ahead)
 	}
-	if opts.Garbled == GarbledAlways {
-		return nil, notGarbledError(b.name)
+	if err := b.checkGarbled(name, opts); err != nil {
+		return nil, err
 	}
 	if err := b.load(ctx, nil); err != nil {
 		return nil, err

@@ -46,6 +46,8 @@ type sealedBrain struct {
 	mode GarbledMode
 	// garbled is nil unless the author allows garbled rows.
 	garbled *garble.Face
+	// ownKeys is [Brain.OwnKeys].
+	ownKeys bool
 }
 
 // Sealed reports whether the Brain's model stays with the members of a seal. Such a Brain answers
@@ -127,9 +129,9 @@ func (c *Client) findAny(
 		s, nil
 }
 
-// openSealed finishes [Client.Open] for the Brain of a seal.
+// openSealed finishes [Client.Open] for the Brain of a seal, which the user has called name.
 func (b *Brain) openSealed(
-	ctx context.Context, s *Seal, opts OpenOptions, pinned bool, ahead *preload,
+	ctx context.Context, name string, s *Seal, opts OpenOptions, pinned bool, ahead *preload,
 ) (*Brain, error) {
 	b.sealed = &sealedBrain{
 		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
@@ -161,6 +163,12 @@ func (b *Brain) openSealed(
 	d := abi.LabelledDigest(sealedKeyLabel, []byte(b.keyName), s.Author[:], s.Subject[:])
 	b.keyName = fmt.Sprintf("%s%x", sealedPrefix, d[:20])
 	if err := b.load(ctx, ahead); err != nil {
+		return nil, err
+	}
+	if err := b.checkGarbled(name, opts); err != nil {
+		return nil, err
+	}
+	if err := b.isolate(name, opts); err != nil {
 		return nil, err
 	}
 	return b, nil
@@ -201,9 +209,6 @@ func (b *Brain) loadFace(module []byte) error {
 	}
 
 	b.sealed.garbled = faces.Garbled
-	if b.sealed.onlyGarbles() && faces.Garbled == nil {
-		return notGarbledError(b.name)
-	}
 	return nil
 }
 

@@ -62,11 +62,22 @@ func garbledBytesOf(module []byte) int {
 	return faces.Garbled.AnswerBytes()
 }
 
-// notGarbledError returns the error for [GarbledAlways] and a Brain without garbled rows.
-func notGarbledError(name string) error {
-	return fmt.Errorf("%w: %s has no garbled rows, which need exact trees that their author has "+
-		"imported with --sealed --garbled; ask the author for that, or ask without --garbled=always",
-		ErrRefused, name)
+// OnlyGarbles reports whether the Brain is sealed, and was opened so that it never uses CKKS.
+func (b *Brain) OnlyGarbles() bool { return b.sealed != nil && b.sealed.onlyGarbles() }
+
+// checkGarbled refuses a Brain without garbled rows if its user relies on them.
+func (b *Brain) checkGarbled(name string, opts OpenOptions) error {
+	switch {
+	case b.GarbledBytes() > 0:
+		return nil
+	case opts.Garbled == GarbledAlways:
+		return fmt.Errorf("%w: %s has no garbled rows, which need exact trees that their author has "+
+			"imported with --sealed --garbled; ask the author for that, or ask without --garbled=always",
+			ErrRefused, b.name)
+	case opts.Garbled == "" && opts.Isolated:
+		return b.refuseWithdrawal(name)
+	}
+	return nil
 }
 
 // garbles reports whether new questions may be garbled.

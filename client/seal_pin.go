@@ -22,6 +22,8 @@ type sealPin struct {
 	Newest map[abi.Address]seenSeal `json:"newest"`
 	// Several is set for good once a record of the name has had more than one member.
 	Several bool `json:"several_members,omitempty"`
+	// Garbled is set for good once [OpenOptions.Isolated] has relied on the name's garbled rows.
+	Garbled bool `json:"garbled,omitempty"`
 	// Modules has the modules that were opened by the name, and LatestModule is the last new one.
 	Modules      map[abi.Digest]seenModule `json:"modules,omitempty"`
 	LatestModule abi.Digest                `json:"latest_module,omitzero"`

@@ -87,7 +87,7 @@ func (b *Brain) ckksConfig(rows int, controls []control) ckks.Config {
 		Analysis: b.analysis(), KeyName: b.keyName, KeepKeys: c.keepKeys,
 		// A job brings its identity along, and may get a new directory for each run.
 		DurableStore: onDisk && c.config.Identity == nil,
-		Rows:         rows, Controls: len(controls),
+		Rows:         rows, Controls: len(controls), OwnKeys: b.sealed.ownKeys,
 	}
 }
 

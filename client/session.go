@@ -88,7 +88,7 @@ func (s *Session) Prepare(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if b.sealed != nil && !b.sealed.onlyGarbles() {
+	if b.sealed != nil && !b.sealed.onlyGarbles() && !b.sealed.ownKeys {
 		if err := s.keys.PrepareKeys(ctx, first, b.sealed.garbles()); err != nil {
 			return err
 		}

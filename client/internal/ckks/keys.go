@@ -49,7 +49,7 @@ func (t *Table) ring(p *plan) *keyring.Ring {
 	switch {
 	case p.face.IsLong():
 		limit = 0 // Each block has its own key, however few rows it has.
-	case cfg.Controls > 0:
+	case cfg.Controls > 0, cfg.OwnKeys:
 	case cfg.Prepared != nil:
 		return cfg.Prepared.ring(p)
 	case cfg.Rows*cfg.Module.scoresPerRow() < limit:

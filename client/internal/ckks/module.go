@@ -186,6 +186,16 @@ func (m *Module) LargestErrors(analysis about.Analysis) map[string]float64 {
 // RenewsKeys reports whether the keys of all Plans are renewed.
 func (m *Module) RenewsKeys() bool { return m.faces == nil || RenewsKeys(m.faces) }
 
+// KeyBytes returns the size of the largest key set of any Plan.
+func (m *Module) KeyBytes() (size int64) {
+	for _, p := range m.all {
+		if p != nil {
+			size = max(size, p.face.Keys.Bytes(p.face.Params))
+		}
+	}
+	return size
+}
+
 // HasControls reports whether blocks can have controls. Those need the secret order that comes with
 // a renewed key, and a tight bound on the error, which only forests and linear models state.
 func (m *Module) HasControls() bool { return m.block != nil && alwaysRenewed(m.block.face) }

@@ -92,7 +92,8 @@ func TestLimitKeyUseResumesOnlySmallBlocks(t *testing.T) {
 
 func TestLimitKeyUseRefusesLastingKey(t *testing.T) {
 	opts := Options{LimitKeyUse: true, Params: fhe.ParamsByName}
-	if _, err := Load(readFaces(t, blindtest.WithLastingKey(t)), opts); !errors.Is(err, ErrKeyNotRenewed) {
+	faces := readFaces(t, blindtest.WithLastingKey(t))
+	if _, err := Load(faces, opts); !errors.Is(err, ErrKeyNotRenewed) {
 		t.Errorf("got %v", err)
 	}
 }

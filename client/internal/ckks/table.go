@@ -45,6 +45,8 @@ type Config struct {
 	KeyName string
 	// DurableStore means that later runs are expected to find the same store.
 	DurableStore bool
+	// OwnKeys shares no key with another table, not even with Prepared. It needs renewed keys.
+	OwnKeys bool
 	// KeepKeys treats small evaluation keys like large ones. It is for tests.
 	KeepKeys bool
 
@@ -105,7 +107,16 @@ func (t *Table) Protocols() []exchange.Protocol {
 func (t *Table) Close(ctx context.Context) {
 	t.cleanups.Wait()
 	t.cfg.Keyring.Release(ctx, t.resumed...)
-	for _, name := range slices.Sorted(maps.Keys(t.rings)) {
-		t.rings[name].Close(ctx)
+
+	closeRings := func() {
+		for _, name := range slices.Sorted(maps.Keys(t.rings)) {
+			t.rings[name].Close(ctx)
+		}
 	}
+	if t.cfg.OwnKeys && t.cfg.Prepared != nil {
+		// Each call of a server revokes a key, and must not wait for a leader: see [Table.cleanUp].
+		t.cfg.Prepared.cleanups.Go(closeRings)
+		return
+	}
+	closeRings()
 }

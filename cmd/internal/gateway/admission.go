@@ -148,11 +148,18 @@ func (l *lane) refusal(now time.Time, c capacity, w *waiter, others []*waiter) e
 		ahead += len(other.rows)
 	}
 
-	// Refusals must not keep the queue too short for a block that would serve all of these calls.
-	rows := ahead + len(w.rows)
-	offered := min(int(l.arrivals.rate*min(patience, time.Minute).Seconds()), w.most)
-	g := l.gaugeFor(rows, c)
-	wait := min(l.wait(now, g, w, ahead), l.wait(now, l.gaugeFor(max(rows, offered), c), w, ahead))
+	var g gauge
+	var wait time.Duration
+	if w.alone {
+		g = l.gaugeFor(len(w.rows), c)
+		wait = l.wait(now, g, w, l.aheadAlone(c, g, others))
+	} else {
+		// Refusals must not keep the queue too short for a block that would serve all of these calls.
+		rows := ahead + len(w.rows)
+		offered := min(int(l.arrivals.rate*min(patience, time.Minute).Seconds()), w.most)
+		g = l.gaugeFor(rows, c)
+		wait = min(l.wait(now, g, w, ahead), l.wait(now, l.gaugeFor(max(rows, offered), c), w, ahead))
+	}
 
 	// A queue from which calls are timing out keeps only the next batch of each member. A prediction
 	// can fail to see this, because it has no samples yet or reading the calls starves the batches.
@@ -166,6 +173,16 @@ func (l *lane) refusal(now time.Time, c capacity, w *waiter, others []*waiter) e
 	default:
 		return nil
 	}
+}
+
+// aheadAlone returns the rows that some calls take up in a gauge, if each is a batch of its own.
+func (l *lane) aheadAlone(c capacity, g gauge, calls []*waiter) (rows int) {
+	for _, w := range calls {
+		if l.gaugeFor(len(w.rows), c) == g {
+			rows += g.units(len(w.rows)) * g.size
+		}
+	}
+	return rows
 }
 
 // wait predicts when a call can start that has some rows ahead of it, if a gauge applies to them.

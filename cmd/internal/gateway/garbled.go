@@ -51,6 +51,3 @@ func notGarbledError(kind, name string) error {
 	return fmt.Errorf("%w: a %s has no garbled rows; ask %.80q without --garbled=always",
 		client.ErrRefused, kind, name)
 }
-
-// AutoAdvice corrects the impression that a garbled result may be shown in every mode.
-const AutoAdvice = "show a sealed model's scores to applicants only with --garbled=always"

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// batchesMax bounds the concurrent batches of a lane. For garbled rows, it applies to each member.
+	// batchesMax bounds the concurrent batches of a lane. For garbled rows, and for calls with their
+	// own keys, it applies to each member.
 	batchesMax = 8
 	// overdueMax is the number of overdue batches that may run in addition. Further ones keep their
 	// place in the lane, so an outage does not fill the memory with encrypted rows.
@@ -38,6 +39,7 @@ const (
 //
 // A call whose proofs can be passed on is a batch of its own, because a bundle has the ciphertexts
 // of all rows of its task. Such batches run side by side, so that the node proves them together.
+// So is a call with its own keys, which a stream's rows all share.
 //
 // Batches depend only on when calls arrive and leave, on their numbers of valid rows, on the
 // members' availability, and on when earlier rows are decoded, which is padded. They never depend
@@ -85,7 +87,7 @@ func (l *lane) nextBatch(c capacity) (n int, together bool) {
 	}
 
 	if first := l.waiting[0]; first.alone {
-		if batches, _, _ := l.load(); batches >= batchesMax {
+		if batches, _, _ := l.load(); batches >= c.members*batchesMax || l.room(c) == 0 {
 			return 0, false
 		}
 		return 1, len(first.rows) > 1
@@ -129,6 +131,10 @@ func (l *lane) nextBatch(c capacity) (n int, together bool) {
 // rows. The first call always fits.
 func (l *lane) fit(most int) (n, rows int) {
 	rows = len(l.waiting[0].rows)
+	if l.waiting[0].alone {
+		return 1, rows
+	}
+
 	for n = 1; n < len(l.waiting) && rows+len(l.waiting[n].rows) <= most; n++ {
 		rows += len(l.waiting[n].rows)
 	}

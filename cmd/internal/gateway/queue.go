@@ -243,7 +243,7 @@ func (q *queue) capacity(w *waiter) capacity {
 	if w.failover {
 		c.members = max(1, q.session.Members())
 	}
-	if w.alone || c.blockRows == 1 {
+	if w.alone && q.blockRows == 0 || c.blockRows == 1 {
 		c.blockMin = math.MaxInt
 	}
 	return c

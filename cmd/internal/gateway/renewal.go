@@ -30,7 +30,7 @@ func RenewsKeys(b KeyUser) *bool {
 
 // keyWarnings warns of a sealed Brain whose key is not renewed, once for each module. b may be nil.
 func (g *Gateway) keyWarnings(b *client.Brain) []Warning {
-	if b == nil || !b.Sealed() || b.RenewsKeys() || g.OnlyGarbles() {
+	if b == nil || !b.Sealed() || b.RenewsKeys() || b.OnlyGarbles() {
 		return nil
 	}
 	if _, warned := g.keysWarned.LoadOrStore(b.Module(), true); warned {

@@ -92,8 +92,10 @@ type rig struct {
 	broken atomic.Bool
 	// submits and writes count the user's tasks, and its tasks, uploads and vouchers.
 	submits, writes atomic.Int32
-	// requests counts all requests of the user.
-	requests atomic.Int32
+	// requests counts all requests of the user, and revocations those that delete a blob.
+	requests, revocations atomic.Int32
+	// beforeRun, if set, sees each question to a member.
+	beforeRun func(req *http.Request)
 	// alter, if set, replaces the node's response to the submission with that number, from 1.
 	alter func(number int32, resp *http.Response) (*http.Response, error)
 	// alterRun, if set, changes a member's response to a question.
@@ -146,6 +148,12 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 	submit := path == cerberusv1connect.TaskServiceSubmitTaskProcedure
 	if submit || strings.Contains(path, "Upload") || strings.Contains(path, "Voucher") {
 		r.writes.Add(1)
+	}
+	if path == cerberusv1connect.BlobServiceRevokeBlobProcedure {
+		r.revocations.Add(1)
+	}
+	if path == cerberusv1connect.MemberServiceRunProcedure && r.beforeRun != nil {
+		r.beforeRun(req)
 	}
 	resp, err := r.transport.RoundTrip(req)
 	if path == cerberusv1connect.MemberServiceRunProcedure && r.alterRun != nil && err == nil {

@@ -26,7 +26,8 @@ func (g *Gateway) Prepare(ctx context.Context, ref string) error {
 }
 
 // AskShared asks about one or more valid rows, in the same blocks or tasks as those of concurrent
-// calls. ref should name a module, since the rows were read for one.
+// calls, unless each call has its own keys or proofs. ref should name a module, since the rows were
+// read for one.
 //
 // With an error, the result is nil or has [client.ErrNotAsked] for each row that it applies to.
 func (g *Gateway) AskShared(
@@ -57,7 +58,7 @@ func (g *Gateway) Shed(ref string, rows int, caller Caller) error {
 
 // chooseBatching sets the properties of the batches that a call can join.
 func (g *Gateway) chooseBatching(b *client.Brain, w *waiter) {
-	w.alone = g.Shareable()
+	w.alone = g.Shareable() || b.OwnKeys()
 	w.failover = g.FailsOver(b, len(w.rows))
 
 	w.most = BatchRowsMax

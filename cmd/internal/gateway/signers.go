@@ -11,9 +11,19 @@ import (
 const SignerAdvice = "two signatures protect against a faulty node, but not against the author; " +
 	"see --signer"
 
-// Safeguards returns the options that make the Gateway's results from a Brain safe.
-func (g *Gateway) Safeguards(b *client.Brain) safeguard.Set {
-	return safeguard.Of(g.options.Open, b.Sealed())
+// Safeguards returns the options that a server requires of a Brain's stored results, and those
+// that hold for its own. The two differ if garbled rows are only its default, because the CKKS
+// results of earlier releases were paid for.
+func (g *Gateway) Safeguards(b *client.Brain) (required, own safeguard.Set) {
+	required = safeguard.Of(g.options.Open, b.Sealed())
+	required.Confidential = b.Sealed() && !b.OnlyGarbles() && !b.OwnKeys()
+
+	own = required
+	if b.OnlyGarbles() {
+		own.OnlyGarbled = true
+		own.LimitKeyUse = true
+	}
+	return required, own
 }
 
 // refuseSigners refuses a list or a library if a signer is required, whose signature they lack.

@@ -25,6 +25,9 @@ type Set struct {
 	// OnlyGarbled is --garbled=always. It uses no key, and thus implies LimitKeyUse.
 	OnlyGarbled bool `json:"only_garbled,omitempty"`
 	LimitKeyUse bool `json:"limit_key_use,omitempty"`
+	// Confidential is --confidential-results, under which the callers of a server share keys. Only
+	// servers set it.
+	Confidential bool `json:"confidential,omitempty"`
 	// Signers is sorted.
 	Signers []abi.Address `json:"signers,omitempty"`
 	// Assumed reports that some of the results come from a release that recorded no options.
@@ -88,6 +91,7 @@ func (s Set) Merge(other Set) Set {
 	s.OneNode = s.OneNode || other.OneNode
 	s.OnlyGarbled = s.OnlyGarbled && other.OnlyGarbled
 	s.LimitKeyUse = s.LimitKeyUse && other.LimitKeyUse
+	s.Confidential = s.Confidential || other.Confidential
 	s.Assumed = s.Assumed || other.Assumed
 
 	if len(s.Signers) == 0 || len(other.Signers) == 0 {
@@ -125,6 +129,8 @@ func (s Set) LacksProtection(required Set) string {
 		return "without --garbled=always"
 	case required.LimitKeyUse && !s.LimitKeyUse:
 		return "without --limit-key-use"
+	case s.Confidential && !required.Confidential:
+		return "with --confidential-results"
 	}
 	return ""
 }

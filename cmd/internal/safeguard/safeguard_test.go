@@ -30,6 +30,8 @@ func TestEveryOptionIsClassified(t *testing.T) {
 		"AcceptNew", "Author", "TwoSigners",
 		// A server keeps such replies under another name.
 		"Shareable",
+		// A server records its absence as Confidential.
+		"Isolated",
 		// These decide where and how a question is sent, which a stored result no longer needs.
 		"Key", "Regions", "GuestTime", "Payment", "Outsource", "NoLongBlocks",
 	}

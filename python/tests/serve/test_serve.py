@@ -120,7 +120,9 @@ class ServeTest(unittest.TestCase):
         """Trees with gaps and reasons answer curl, grpcurl and a generated Java client."""
         model = xgboost.XGBClassifier(n_estimators=6, max_depth=3).fit(GAPS, WORSE)
         reasons = {"Body": list(X)[:4], "Blood": list(X)[4:]}
-        at = self.compare("trees", model, GAPS, "predict_proba", 1e-3, reasons=reasons)
+        at = self.compare(
+            "trees", model, GAPS, "predict_proba", 1e-3, reasons=reasons, garbled=True
+        )
         request = (
             f'{{"rows": {GAPS[:40].to_json(orient="records", double_precision=15)}, "why": true}}'
         )

@@ -81,7 +81,7 @@ func garbledNotice(rowBytes int, always bool) string {
 	case rowBytes == 0:
 		return ""
 	case !always:
-		return gateway.AutoAdvice
+		return "show a sealed model's scores to applicants only with --garbled=always"
 	}
 	return fmt.Sprintf("each row downloads %s; %s", display.Megabytes(int64(rowBytes)),
 		gateway.GarbledAdvice)

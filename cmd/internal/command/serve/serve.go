@@ -24,7 +24,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/quotes"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/tlsfiles"
-	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
 const serveLong = `Serve scores the rows that your programs send over HTTP, gRPC or MLflow's
@@ -32,7 +31,11 @@ protocol. Run it on your side: it holds your keys, and sends only ciphertexts.
 
 It keeps to each model's version and price, and spends at most --budget. Callers
 need a key from --api-keys or ` + apikeys.Variable + `; without either, one is printed.
-If outsiders will see scores, use --garbled=always. See docs/score/http.md.
+See docs/score/http.md.
+
+A sealed model's result cannot expose the rows of other calls: rows are garbled
+if the model allows that, and otherwise each call has its own key. A model whose
+keys are too large for that needs --confidential-results.
 
 A path with a slash names an offer from "cerberus seal sell", which has the nodes,
 the author and the version. You still set --max-price and --budget.`
@@ -46,7 +49,7 @@ type scoreFlags struct {
 
 	listen, monitor, cert, key string
 	apiKeys, record            string
-	noFailover                 bool
+	noFailover, confidential   bool
 	budgetPeriod               time.Duration
 	replies                    repliesFlags
 	config                     score.Config
@@ -92,6 +95,9 @@ func New(env *cli.Env) *cobra.Command {
 	flags.BoolVar(&f.config.KeepTrying, "keep-trying", false,
 		"stay unready instead of exiting if a model cannot be opened")
 	flags.BoolVar(&f.Open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
+	flags.Lookup("garbled").Usage = "always, never, or auto to let a new version withdraw garbled rows"
+	flags.BoolVar(&f.confidential, "confidential-results", false,
+		"no result reaches the vendor or the public, so calls may share keys")
 	flags.BoolVar(&f.Open.Shareable, "proofs", false,
 		"let callers fetch a public Brain's proofs; rounds its scores")
 	flags.StringVar(&f.record, "record", "",
@@ -165,7 +171,7 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	}
 
 	if !env.Quiet {
-		logOpening(c.Log, gw.Gateway, env.Node)
+		c.Log.Info("opening the models and preparing any keys that they need", "node", env.Node)
 	}
 
 	waiting := *env
@@ -184,12 +190,8 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 			return err
 		}
 
-		sealed := slices.ContainsFunc(described.GetModels(), (*scorev1.Model).GetSealed)
-		if sealed && !gw.OnlyGarbles() && !env.Quiet {
-			c.Log.Info(gateway.AutoAdvice)
-		}
-
 		at.GarbledBytes = s.GarbledBytes()
+		at.ownKeys = s.OwnKeys()
 		return printScoreEndpoint(env, at, described)
 	}
 	s = score.New(*c)
@@ -199,16 +201,6 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	})
 	defer stop()
 	return s.Serve(work, l, monitor, ctx.Done())
-}
-
-// logOpening announces the opening of the models, which takes a while if they need keys.
-func logOpening(log *slog.Logger, gw *gateway.Gateway, node string) {
-	if gw.OnlyGarbles() {
-		log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", node)
-		return
-	}
-
-	log.Info("opening the models and preparing any keys that they need", "node", node)
 }
 
 func newLog(env *cli.Env) *slog.Logger {
@@ -223,6 +215,8 @@ func (f *scoreFlags) openRecord() error {
 	if f.record == "" {
 		return nil
 	}
+
+	f.Open.Garbled = cmp.Or(f.Open.Garbled, client.GarbledAlways)
 	if f.Open.Garbled != client.GarbledAlways {
 		return usage.Errorf("--record needs --garbled=always, because the evidence of any other " +
 			"answer would reveal a key that all rows share")
@@ -261,6 +255,7 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 func (f *scoreFlags) gatewayOptions(env *cli.Env) (gateway.Options, error) {
 	shared := f.GatewayFlags
 	shared.Open.NoLongBlocks = true
+	shared.Open.Isolated = !f.confidential
 	shared.Open.AllowDevelopmentSetup = env.AllowDevelopment
 	shared.Confirm = score.KeepPrice(f.config.Log)
 	if f.Budget == gateway.Unlimited {

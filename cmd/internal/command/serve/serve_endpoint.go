@@ -3,6 +3,7 @@ package serve
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
@@ -22,6 +23,8 @@ type scoreEndpoint struct {
 	GarbledBytes map[string]int `json:"garbled_bytes,omitempty"`
 
 	keyFile string
+	// ownKeys is [score.Server.OwnKeys].
+	ownKeys []string
 }
 
 func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeResponse) error {
@@ -36,6 +39,9 @@ func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeRespo
 		}
 		if size := at.GarbledBytes[m.GetName()]; size > 0 {
 			fmt.Fprintf(&models, ", offers garbled rows of %s", display.Megabytes(int64(size)))
+		}
+		if slices.Contains(at.ownKeys, m.GetName()) {
+			models.WriteString(", a key for each call")
 		}
 		models.WriteString("\n")
 	}

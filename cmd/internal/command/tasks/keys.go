@@ -88,8 +88,8 @@ const keysReplaceLong = `Replace deletes your secret key for a sealed Brain, and
 the nodes. The next question generates a new key. Use it if the Brain's members
 may have seen your results; it does not protect the rows that you have sent.
 
-Finish interrupted tables first, and restart running programs afterwards. The
-keys for exact trees and most linear models are renewed automatically.`
+Finish interrupted tables first, and restart running programs afterwards. Keys
+of up to 256 MiB, and those for exact trees, are renewed automatically.`
 
 func newKeysReplace(env *cli.Env) *cobra.Command {
 	var name string

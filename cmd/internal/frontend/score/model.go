@@ -195,6 +195,24 @@ func (s *Server) GarbledBytes() map[string]int {
 	return sizes
 }
 
+// OwnKeys returns the names of the models for which each call has its own keys.
+func (s *Server) OwnKeys() (names []string) {
+	for _, m := range s.models {
+		if m.brain.OwnKeys() {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// onlyGarbles reports whether the server is known to use no CKKS.
+func (s *Server) onlyGarbles() bool {
+	if s.startup.err() != nil {
+		return s.config.Gateway.OnlyGarbles()
+	}
+	return !slices.ContainsFunc(s.models, func(m *model) bool { return !m.brain.OnlyGarbles() })
+}
+
 // Describe implements the method of ScoreService.
 func (s *Server) Describe(
 	_ context.Context, req *scorev1.DescribeRequest,

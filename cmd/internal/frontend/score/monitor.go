@@ -72,7 +72,7 @@ func newMetrics(s *Server) *metrics {
 	m.addAbandoned(s.names())
 
 	m.gauge("cerberus_serve_garbled_always", "Whether the server never uses CKKS.", nil, func() float64 {
-		if s.config.Gateway.OnlyGarbles() {
+		if s.onlyGarbles() {
 			return 1
 		}
 		return 0

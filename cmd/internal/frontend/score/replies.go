@@ -104,8 +104,8 @@ func (s *Server) answerOnce(
 ) (_ []*scorev1.Result, replayed bool, _ error) {
 	m := c.model
 	codec := resultCodec{m, m.resultBytes(c.why), s.config.Replies.Shared != nil}
-	required := s.config.Gateway.Safeguards(m.brain)
-	record := encodeSafeguards(required)
+	required, held := s.config.Gateway.Safeguards(m.brain)
+	record := encodeSafeguards(held)
 	terms, _ := m.terms()
 	price, _ := typed.ParseAmount(terms) // The client has checked it.
 	request := replies.Request{

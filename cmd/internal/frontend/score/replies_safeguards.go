@@ -94,5 +94,6 @@ func (m *model) observe(r *scorev1.Result, s safeguard.Set) safeguard.Set {
 
 	s.OnlyGarbled = r.GetProtocol() == client.ProtocolGarbled
 	s.LimitKeyUse = s.LimitKeyUse || s.OnlyGarbled
+	s.Confidential = s.Confidential && !s.OnlyGarbled
 	return s
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 	"github.com/cerberus-host/cerberus/cmd/internal/safeguard"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
@@ -111,5 +112,32 @@ func TestProbeNamesAMissingSigner(t *testing.T) {
 	_, err := r.author.Open(t.Context(), "risk", client.OpenOptions{Signers: []abi.Address{{1}}})
 	if got := reasonOf(err); got.code != client.ProblemSigner || got.shared {
 		t.Errorf("%v has the reason %+v", err, got)
+	}
+}
+
+func TestIsolatedReplicaAndStoredReplies(t *testing.T) {
+	t.Parallel()
+	r, redis := newVendor(t, blindtest.WithGarbled(t, 2)), redistest.Start(t)
+	const row = `{"rows":[{"x":0}]}`
+	isolated := r.replicaWith(redis, client.OpenOptions{Isolated: true})
+	isolated.wantMetrics("garbled_always 1")
+
+	r.replicaFor(redis, client.GarbledNever).want(200, "ckks", scorePath, row, keyHeader, "a")
+	isolated.want(400, "with --confidential-results", scorePath, row, keyHeader, "a")
+
+	// A garbled row has used no key, whichever replica has asked.
+	r.replica(redis).want(200, "garbled", scorePath, row, keyHeader, "b")
+	isolated.want(200, "garbled", scorePath, row, keyHeader, "b")
+	isolated.wantPaid(2)
+
+	// The default of earlier releases has left an empty record, or none.
+	m := isolated.models[0]
+	required, _ := isolated.config.Gateway.Safeguards(m.brain)
+	for _, record := range [][]byte{encodeSafeguards(safeguard.Set{}), nil} {
+		paid := &scorev1.Result{Check: "member", Protocol: client.ProtocolCKKS}
+		paid.ProtoReflect().SetUnknown(record)
+		if err := m.checkStored(paid, required); err != nil {
+			t.Errorf("with the record %q: %v", record, err)
+		}
 	}
 }
