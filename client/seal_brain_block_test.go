@@ -145,6 +145,7 @@ func (r *sealedRig) blocksKeepTheirAnswers(t *testing.T) {
 // blocksLookAlike compares the calls for valid, refused and extreme rows.
 func (r *sealedRig) blocksLookAlike(t *testing.T) {
 	u, b := r.sealBlocks(t, client.SealTerms{Name: "alike"}, 1000)
+	u.KeepKeys(true) // The fourth table would use up a key, whatever its rows.
 	trail := func(x func(int) float64) (times []string) {
 		table, began := blockTable(t, b, 80, x), u.ticks.reach(0)
 		u.wire.before = func(string) { times = append(times, fmt.Sprint(u.ticks.reach(0)-began)) }

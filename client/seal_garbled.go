@@ -74,6 +74,8 @@ func (b *Brain) checkGarbled(name string, opts OpenOptions) error {
 		return fmt.Errorf("%w: %s has no garbled rows, which need exact trees that their author has "+
 			"imported with --sealed --garbled; ask the author for that, or ask without --garbled=always",
 			ErrRefused, b.name)
+	case b.sealed != nil && !b.sealed.hasSmallKeys():
+		return nil // Accepting a withdrawal would not help: see [Brain.isolate].
 	case opts.Garbled == "" && opts.Isolated:
 		return b.refuseWithdrawal(name)
 	}

@@ -14,6 +14,11 @@ const ownKeyBytesMax = 16 << 20
 // Only the rows of one stream can then expose each other.
 func (b *Brain) OwnKeys() bool { return b.sealed != nil && b.sealed.ownKeys }
 
+// hasSmallKeys reports whether each stream can have its own keys.
+func (s *sealedBrain) hasSmallKeys() bool {
+	return s.plans.RenewsKeys() && s.plans.KeyBytes() <= ownKeyBytesMax
+}
+
 // isolate applies [OpenOptions.Isolated] to a sealed Brain that has been loaded.
 func (b *Brain) isolate(name string, opts OpenOptions) error {
 	s := b.sealed
@@ -26,7 +31,7 @@ func (b *Brain) isolate(name string, opts OpenOptions) error {
 		b.pinGarbled(name)
 		return nil
 
-	case s.plans.RenewsKeys() && s.plans.KeyBytes() <= ownKeyBytesMax:
+	case s.hasSmallKeys():
 		s.ownKeys = true
 		return nil
 	}

@@ -109,9 +109,15 @@ func TestIsolationInsistsOnGarbledRows(t *testing.T) {
 		}
 	}
 
-	// The next version has no garbled rows, but keys that are small enough for each call.
-	r.release()
+	r.release(blindtest.WithForest(t))
 	_, err := r.isolated("").Open(t.Context(), "risk")
+	if err == nil || !strings.Contains(err.Error(), "--confidential-results") {
+		t.Errorf("after a withdrawal that leaves large keys: got %v", err)
+	}
+
+	// This version has keys that are small enough for each call.
+	r.release()
+	_, err = r.isolated("").Open(t.Context(), "risk")
 	if !errors.Is(err, client.ErrRefused) || !strings.Contains(err.Error(), "--garbled=auto") {
 		t.Errorf("after a withdrawal: got %v", err)
 	}
