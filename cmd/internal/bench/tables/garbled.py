@@ -19,7 +19,7 @@ import numpy as np
 import present
 from present import duration, rough
 from samples import MODELS, Sample
-from serving import Buyer, Vendor, loopback_bytes
+from serving import Buyer, Vendor, loopback_bytes, shared_keys
 
 HEADER = "case | protocol | node | client | latency | 99th percentile | traffic | largest error"
 
@@ -126,7 +126,7 @@ class Side:
 
     def __init__(self, stack: ExitStack, program: str, model: Model, garbled: str) -> None:
         self.model = model
-        self.flags = [f"--garbled={garbled}"]
+        self.flags = [f"--garbled={garbled}", *shared_keys(program)]
         self.vendor = Vendor(stack, program, model.module)
         self.buyer = Buyer(stack, self.vendor, self.vendor.sell(), flags=self.flags)
         self._blocks_ready = False

@@ -20,7 +20,7 @@ from callers import Call, burst
 from daemons import PATIENCE, Daemon, workspace
 from deployment import API_KEY, Cluster
 from samples import MODELS, Sample
-from serving import QUOTA
+from serving import QUOTA, shared_keys
 
 # The seconds for which a caller waits.
 TIMEOUT = 10
@@ -58,7 +58,7 @@ class Bench:
         server.command = [str(Path(program).resolve()), "serve", self.model.name, *flags]
         server.command += [f"--listen={server.address}", f"--node={cluster.urls}"]
         server.command += [f"--home=server{server.port}", "--identity=buyer/identity.key"]
-        server.command += ["--max-price=1", f"--budget={QUOTA}"]
+        server.command += ["--max-price=1", f"--budget={QUOTA}", *shared_keys(program)]
         if self.model.garbled:
             server.command.append(f"--garbled={self.options.garbled}")
 

@@ -23,7 +23,7 @@ from deployment import ANSWERS, Cluster, Deployment
 from garbled import Model
 from present import duration
 from service import Figures, compare
-from serving import Buyer, Vendor
+from serving import Buyer, Vendor, shared_keys
 
 SPREAD_CALLS = 900
 REPLICAS = 7
@@ -107,7 +107,7 @@ def replica_keys(setting: Setting) -> Figures:
     model = setting.model("small")
     with ExitStack() as stack:
         vendor = Vendor(stack, setting.program, model.module)
-        flags = [] if setting.legacy else ["--garbled=never"]
+        flags = [] if setting.legacy else ["--garbled=never", *shared_keys(setting.program)]
         replicas = start_replicas(stack, vendor, REPLICAS, *flags)
 
         def cost(askers: list[Buyer]) -> float:

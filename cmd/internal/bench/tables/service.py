@@ -24,6 +24,7 @@ from daemons import PATIENCE, Daemon, poll, wait_for, workspace
 from deployment import Cluster, Deployment
 from present import duration, rough
 from samples import MODELS, Sample
+from serving import shared_keys
 
 # The seconds after which the benchmark stops waiting for the end of an outage.
 OUTAGE_LIMIT = 20
@@ -229,7 +230,8 @@ def measure_program(
 
     results = {}
     with workspace() as directory, ExitStack() as stack:
-        side = Side(Deployment(stack, Cluster(stack, directory, program, legacy=legacy), models))
+        cluster = Cluster(stack, directory, program, legacy=legacy)
+        side = Side(Deployment(stack, cluster, models, flags=shared_keys(program)))
         side.warm_up(side.linear)
         for name, (title, run) in CASES.items():
             if name in cases:

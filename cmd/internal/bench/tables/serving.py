@@ -133,6 +133,13 @@ class Buyer(Process):
         return self.link.up.bytes + self.link.down.bytes if self.link else loopback_bytes()
 
 
+def shared_keys(program: str) -> list[str]:
+    """Return the flags with which the callers of a program's server share keys and blocks."""
+    flag = "--confidential-results"
+    usage = subprocess.check_output([program, "serve", "--help"], text=True)
+    return [flag] if flag in usage else []
+
+
 def loopback_bytes() -> int:
     """Return the bytes that all processes have sent on loopback."""
     return int(Path("/sys/class/net/lo/statistics/tx_bytes").read_text())
