@@ -11,7 +11,7 @@ sample=${SAMPLE:-4} vendor=$(address_of vendor) buyer=$(address_of buyer)
 
 # record DIR NODE serves the patients' quotes from a node, and records them in a directory.
 record() {
-  local serve=(serve tumour --garbled=always --record "$1" --author "$vendor" --node "$2"
+  local serve=(serve tumour --record "$1" --author "$vendor" --node "$2"
     --listen 127.0.0.1:0 --json)
   as buyer
   show "${serve[@]}"

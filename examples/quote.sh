@@ -18,8 +18,7 @@ cerberus seal sell quote "$insurer" 5 >sale.txt
 
 say "The insurer starts a scoring server on its own machine."
 as insurer
-serve=(serve quote --garbled=always --author "$vendor" --max-price 0.01 --budget 0.05
-  --listen 127.0.0.1:0 --json)
+serve=(serve quote --author "$vendor" --max-price 0.01 --budget 0.05 --listen 127.0.0.1:0 --json)
 show "${serve[@]}"
 "$binary" "${serve[@]}" >server.json 2>node-server.log &
 pids[0]=$! # It is stopped before the node.

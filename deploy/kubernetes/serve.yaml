@@ -46,7 +46,7 @@ spec:
             - --budget-period=24h
             - --keep-trying
             - --queue-timeout=5s
-            # If applicants see their scores, add --garbled=always.
+            # If no result can reach the vendor or the public, add --confidential-results.
             - --replies=redis://redis:6379
             - --listen=:7490
             - --api-keys=/api/key

@@ -39,7 +39,7 @@ spec:
             - --budget-period=24h
             - --keep-trying
             - --queue-timeout=5s
-            # If applicants see their scores, add --garbled=always.
+            # If no result can reach the vendor or the public, add --confidential-results.
             - --metrics-listen=:7491
             - --json
           env:
