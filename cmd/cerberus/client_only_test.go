@@ -48,6 +48,8 @@ func TestAnswersSayWhatTheClientComputed(t *testing.T) {
 		t.Errorf("the rows do not say what is not attested: %s, %v", table, err)
 	}
 
+	w.run(exitOK, "ask trip @trips.csv --csv", "notices", `"not attested: the label, speed"`)
+
 	w.run(exitOK, "brains trip", "no attestation covers: the label, speed\n")
 
 	for _, line := range []string{"ask trip km=40 hours=2", "ask trip @trips.csv", "brains trip"} {

@@ -79,7 +79,8 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 		if a.Result == nil {
 			continue
 		}
-		l.NotGiven, l.Notices = l.NotGiven || a.NotGiven != nil, l.Notices || len(a.Notices) > 0
+		l.NotGiven = l.NotGiven || a.NotGiven != nil
+		l.Notices = l.Notices || len(a.Notices) > 0 || a.ClientOnly != nil
 		l.Bounded = l.Bounded || hasStatedError(a.Precision)
 		l.EachBounded = l.EachBounded || a.Precision != nil && a.Precision.Formula != ""
 		l.Reasons = a.Reasons != nil

@@ -57,7 +57,7 @@ func (s *csvSink) dropUnusedColumns(ctx context.Context) {
 	brain := s.run.Brain
 	l := s.layout
 	l.NotGiven = false
-	l.Notices = brain.Unchecked()
+	l.Notices = brain.Unchecked() || brain.ClientOnly() != nil
 
 	for row, err := range s.run.selected() {
 		if err != nil || l.NotGiven && l.Notices || ctx.Err() != nil {
