@@ -50,8 +50,8 @@ type Result struct {
 	// ClientOnly names the parts of the answer that depend on no decrypted value, and that Attestation
 	// therefore does not cover. It is nil if none are known; see [Brain.ClientOnly].
 	ClientOnly *about.ClientOnly `json:"client_only,omitempty"`
-	// Precision is nil unless the Brain is sealed or declares its own error, or the answer was
-	// verified or rerun by the call that asked for it.
+	// Precision is nil for a language Brain, and for a Brain that is [Brain.Unchecked] and does not
+	// declare its own error.
 	Precision *Precision `json:"precision,omitempty"`
 	// Engine and Gas are the FHE engine and the task's gas, as reported by the node. If the
 	// attestation is verified, the node has signed both.

@@ -60,8 +60,11 @@ func TestKeysAreReused(t *testing.T) {
 			t.Fatal(err)
 		}
 		u := newUserOf(t, node.URL, store)
-		if r := ask(t, u, "square", "text"); r.Answer.Label != "yes" || r.Bytes.Keys == 0 {
+		if r := ask(t, u, "square", "text"); r.Answer.Label != "yes" {
 			t.Errorf("%s: %+v", name, r)
+		}
+		if repaired := orPanic(store.Read(sets[0])); len(repaired) < int(first.Bytes.Keys) {
+			t.Errorf("%s: the key set has %d bytes", name, len(repaired))
 		}
 	}
 	// Key sets of a key that was removed go with it, and a new key gets new ones.

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -21,7 +20,8 @@ type AttestMode string
 const (
 	// AttestDefault always checks: it is AttestWait in a cluster that proves, and AttestRerun in one
 	// that has no setup and never had one. For a Brain whose manifest has [abi.CheckRerun] it is
-	// AttestRerun, and AttestWait and AttestLater are usage errors.
+	// AttestRerun, and AttestWait and AttestLater are usage errors. It is also AttestRerun if the
+	// proven error exceeds 1/64 of an output's bound, since scores would be rounded to that.
 	AttestDefault AttestMode = ""
 	// AttestWait asks for a proof, waits for it and verifies it before anything is decrypted.
 	// A cluster without a setup is refused.
@@ -56,12 +56,17 @@ func (m AttestMode) unchecked() bool { return m == AttestNone || m == AttestLate
 
 // resolveAttest replaces the default mode with a check, and chooses the secret key of the mode. The
 // node's status thus selects among the checks, but cannot turn them off.
-func (b *Brain) resolveAttest() error {
+func (b *Brain) resolveAttest(ctx context.Context) error {
 	if b.language != nil { // It has no key, and its products are always checked.
 		return nil
 	}
 
-	b.attest = cmp.Or(b.attest, b.defaultAttest())
+	if b.attest == AttestDefault {
+		b.attest = b.defaultAttest()
+		if b.attest == AttestWait && b.provesCoarsely(ctx) {
+			b.attest = AttestRerun
+		}
+	}
 	if b.manifest.NeedsRerun() && !b.attest.unproven() {
 		return fmt.Errorf("%w: Brain %s has no proven precision, so nodes do not prove its answers: use "+
 			"--attest=rerun, which is its default, or --attest=none", ErrUsage, b.name)
@@ -308,7 +313,7 @@ func (b *Brain) attested(
 	if err != nil {
 		return nil, err
 	}
-	r.Attestation, s.evidence.bounds = verified(report), provenBounds(report.Noise)
+	r.Attestation = verified(report)
 	r.Attestation.Bundle = abi.SumDigest(raw)
 	// The record is unsigned, and may describe an earlier run.
 	said := report.Statement.Signed

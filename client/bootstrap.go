@@ -23,15 +23,26 @@ func (b *Brain) Unchecked() bool {
 	return b.manifest.Bootstraps() && b.attest != AttestRerun && !b.Sealed()
 }
 
+// toleranceBounds returns the most by which bootstrapping may change each output.
+func (b *Brain) toleranceBounds(args abi.Args) map[string]float64 {
+	bits := cmp.Or(b.manifest.ToleranceBits, abi.BootstrapToleranceBits)
+
+	bounds := make(map[string]float64)
+	for _, o := range b.manifest.OutputsFor(args) {
+		bounds[o.Name] = math.Ldexp(float64(o.Bound), -bits)
+	}
+	return bounds
+}
+
 // checkTolerance refuses scores that are too far from the plain result, since bootstrapping has no
 // noise bound. The error omits the difference, which is as secret as the scores.
 func (b *Brain) checkTolerance(enc *encoded, values scores, e evidence) error {
 	if !b.manifest.Bootstraps() || !e.rerun {
 		return nil
 	}
-	bits := cmp.Or(b.manifest.ToleranceBits, abi.BootstrapToleranceBits)
+	bounds := b.toleranceBounds(enc.args)
 	for _, o := range b.manifest.OutputsFor(enc.args) {
-		allowed := math.Ldexp(float64(o.Bound), -bits)
+		allowed := bounds[o.Name]
 		for i, want := range enc.plain[o.Name] {
 			if !(math.Abs(values[o.Name][i]-want) <= allowed) { // also refuses NaN
 				return fmt.Errorf("%w: the node computed correctly, but the noise of encryption moved "+

@@ -32,7 +32,8 @@ type OpenOptions struct {
 	// AcceptNew accepts a cluster, setup or module that differs from the one pinned at first use. A
 	// cluster that has stopped proving is accepted only with AttestNone and AttestRerun.
 	AcceptNew bool
-	// Key names the secret key to use; empty means "default". It is generated if missing.
+	// Key names the secret key to use; empty means "default". It is generated if missing. Unless
+	// the Brain bootstraps, it is the root from which the keys of questions are derived and renewed.
 	// [AttestNone] and [AttestLater] use a second key, with "unchecked-" before that name.
 	Key string
 	// Attest selects how results are checked.
@@ -79,10 +80,8 @@ type OpenOptions struct {
 	LimitKeyUse bool
 	// Garbled chooses between the protocols of sealed exact trees. Empty means [GarbledAuto].
 	Garbled GarbledMode
-	// Shareable lets the answers of a public Brain be passed on together with their proofs, which
-	// could otherwise reveal the secret key. It implies [AttestWait]. Scores are rounded to their
-	// proven error before decode sees them, which widens that error by half, and keys are renewed.
-	// [Brain.Submit] and journals are refused. See [Client.ExportBundle].
+	// Shareable makes sure that every answer of a public Brain has a verified proof to pass on. It
+	// implies [AttestWait], and refuses a Brain or a cluster without proofs. See [Client.ExportBundle].
 	Shareable bool
 }
 
@@ -239,7 +238,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if err := b.checkShareable(ctx); err != nil {
 		return nil, err
 	}
-	if err := b.resolveAttest(); err != nil {
+	if err := b.resolveAttest(ctx); err != nil {
 		return nil, err
 	}
 	return b, nil

@@ -187,6 +187,8 @@ type Client struct {
 	keyring *keyring.Keyring
 	// renewAllKeys is set by tests, whose Brains qualify for neither renewal nor controls.
 	renewAllKeys bool
+	// exactScores is set by tests, to leave the tasks of a release that neither rounded nor renewed.
+	exactScores bool
 }
 
 // New creates a client, and generates its signing key if neither cfg nor the store has one. It

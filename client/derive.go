@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/admit"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/stated"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -35,8 +36,8 @@ type derived struct {
 	key planKey
 	// fits is set once [Brain.checkMemory] has passed.
 	fits bool
-	// honest caches [Brain.honestBounds].
-	honest atomic.Pointer[map[string]float64]
+	// grids caches [Brain.grids].
+	grids atomic.Pointer[stated.Grids]
 }
 
 // planKey identifies one of a Brain's Plans.

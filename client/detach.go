@@ -45,7 +45,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	defer b.client.closing(ctx, &err)
 	err = b.unlessSealed("its questions are calls to its members, which store no answer; ask " +
 		"without --detach")
-	if err := cmp.Or(err, b.agreed(), b.unlessShareable("a detached question")); err != nil {
+	if err := cmp.Or(err, b.agreed()); err != nil {
 		return nil, err
 	}
 	if b.outsource {
@@ -67,7 +67,9 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	}
 	ctx, end := transport.TraceQuestion(b.withLongTask(ctx, enc.plan), "submit")
 	defer end()
-	s, sent := &sending{encoded: enc, detached: true, single: true}, new(Result)
+	s, sent := &sending{encoded: enc, detached: true, single: true, rows: 1}, new(Result)
+	defer b.releaseKey(ctx, s)
+
 	task, err := b.send(ctx, s, new(base.StartStopwatch(b.client.now)), sent, func() {})
 	if err != nil {
 		return nil, err
@@ -83,9 +85,9 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	return out, nil
 }
 
-// rerunNeedsRequest reports whether a rerun must be compared with the plain result, because the
-// Brain's noise has no proven bound.
-func (b *Brain) rerunNeedsRequest() bool { return b.reruns() && b.manifest.NeedsRerun() }
+// rerunNeedsRequest reports whether a rerun must be compared with a plain result that no receipt
+// stores. That is so for a Brain that bootstraps.
+func (b *Brain) rerunNeedsRequest() bool { return b.reruns() && b.manifest.Bootstraps() }
 
 // checkDetachable refuses a Brain that is seen to read the request in decode. Its runs are not
 // padded, so they must precede encode, and get only the public arguments.
@@ -162,75 +164,79 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 		return nil, fmt.Errorf("%w: task %s has Plan %s, but this client derives %s", ErrVerification, id,
 			receipt.Plan, d.digest)
 	}
-	task, err := c.Task(ctx, id)
+	task, err := c.submittedTask(ctx, id)
 	if e, ok := errors.AsType[*RPCError](err); ok && e.Reason == "unknown_task" {
 		e.Fix = "If its submission was interrupted, it never arrived and cost nothing. Ask again."
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	r := &Result{
 		Brain: b.name, Module: b.module, PublicArguments: argsMap(args), Work: squeeze.Work(d.plan),
 		Attestation: Attestation{State: AttestationNone}, Version: b.manifest.Version,
 		ClientOnly: b.clientOnlyFor(args),
 	}
-	if b.manifest.Bootstraps() {
-		r.Notices = []string{uncheckedNotice}
+	return b.openSubmitted(ctx, receipt, &encoded{derived: d, args: args}, task, r)
+}
+
+// openSubmitted collects, checks and decrypts the result of a detached question, and completes r.
+func (b *Brain) openSubmitted(
+	ctx context.Context, receipt *Receipt, enc *encoded, task *cerberusv1.Task, r *Result,
+) (*Result, error) {
+	c, id := b.client, abi.TaskID(task.GetId())
+	key, err := b.openSecret(ctx, receipt, enc)
+	if err != nil {
+		return nil, err
 	}
-	enc := &encoded{derived: d, args: args}
+	grids, err := b.grids(ctx, enc.derived, enc.args)
+	if err != nil {
+		return nil, err
+	}
+
 	outputs, err := b.collect(ctx, task, r, collecting{
 		detached: true, inline: !receipt.Wait && isUncheckedKey(receipt.Key),
 		outputs: func(task *cerberusv1.Task) (map[string]fhe.Ciphertext, error) {
-			r.Task = id.String() // not the node's word for it
-			return b.submittedOutputs(ctx, receipt, enc, task, r)
+			r.Task = receipt.Task // not the node's word for it
+			return b.submittedOutputs(ctx, receipt, &sending{encoded: enc, key: key}, task, r)
 		},
 	})
 	if err != nil {
 		return nil, err
 	}
-	k, err := c.secretOnly(ctx, receipt.Key, d.plan.Params)
+	if err := c.pinOutputs(id, enc.plan, outputs); err != nil {
+		return nil, err
+	}
+
+	keys, err := c.secretOnly(ctx, key)
 	if err != nil {
 		return nil, err
 	}
-	defer k.Secret.Wipe()
-	c.confirm(ctx, task.GetId())
-	values, err := b.decrypt(ctx, d.plan, k, outputs)
+	defer keys.Secret.Wipe()
+
+	c.confirm(ctx, id[:])
+	values, err := b.decrypt(ctx, enc.plan, keys, outputs)
+
 	// A node can force a question to be detached, so a refusal must not change the calls.
-	if receipt.Refused != "" {
-		err = fmt.Errorf("%w: %s", ErrRefused, base.Clean(receipt.Refused))
-	}
 	enc.refused = err
-	err = b.decodeDetached(ctx, enc, values, r)
+	if receipt.Refused != "" {
+		enc.refused = fmt.Errorf("%w: %s", ErrRefused, base.Clean(receipt.Refused))
+	}
+
+	e := evidenceOf(r.Attestation)
+	switch {
+	case grids == nil:
+	case receipt.Secret == nil:
+		e = roundUncompared(grids, values, r.Attestation)
+	case err == nil:
+		e.bounds = round(grids, []*encoded{enc}, []scores{values}, e.rerun)
+	}
+
+	reply := b.decodeAll(ctx, []*encoded{enc}, []scores{values}, e)[0]
 	c.settle(ctx, r.Task, &r.Cost)
-	return r, err
-}
 
-// decodeDetached sets the answer of a detached question. It has a precision only if the Brain
-// declares its own error, which must not go unmentioned.
-func (b *Brain) decodeDetached(
-	ctx context.Context, enc *encoded, values scores, r *Result,
-) (err error) {
-	b.client.event(ctx, Event{Phase: "decode"})
-	e := b.prepareEvidence(ctx, enc, evidence{})
-	state := r.Attestation.State
-	e.unchecked = state != AttestationVerified && state != AttestationRerun
-
-	b.paced(ctx, enc.pace, b.decodeSeries(enc.args, 1, e), func(s *share) {
-		r.Answer, err = s.decode(ctx, enc, values, enc.refused)
-		if err == nil {
-			r.Precision = s.precision(ctx, enc, e, values, r.Answer)
-		}
-	})
-	if err != nil {
-		return err
-	}
-
-	r.Notices = append(r.Notices, enc.notices...)
-	if notice := r.Precision.LabelNotice(); notice != "" {
-		r.Notices = append(r.Notices, notice)
-	}
-	r.Notices = append(r.Notices, b.guessNotices(values)...)
-	return nil
+	r.Answer, r.Precision, r.Notices = reply.Answer, reply.Precision, reply.notices
+	return r, reply.Err
 }
 
 // OpenTask opens the Brain of a question that [Brain.Submit] sent, at the version that was asked,
@@ -257,7 +263,8 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 		client: c, number: abi.BrainID(found.GetBrain().GetNumber()), name: r.Brain,
 		keyName: strings.TrimPrefix(r.Key, uncheckedPrefix),
 		module:  r.Module, cluster: status.id, setup: status.setup, development: r.Development,
-		mu: ctxmutex.New(), plans: make(map[planKey]*derived), again: newRepeater(),
+		level: status.status.GetLevel(),
+		mu:    ctxmutex.New(), plans: make(map[planKey]*derived), again: newRepeater(),
 	}
 	for _, v := range found.GetBrain().GetVersions() {
 		if bytes.Equal(v.GetModuleDigest(), r.Module[:]) {
@@ -278,26 +285,19 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 // submittedOutputs returns the outputs that may be decrypted: those that the proof or a rerun
 // vouches for, unless the key is one for unchecked answers.
 func (b *Brain) submittedOutputs(
-	ctx context.Context, receipt *Receipt, enc *encoded, task *cerberusv1.Task, r *Result,
+	ctx context.Context, receipt *Receipt, s *sending, task *cerberusv1.Task, r *Result,
 ) (map[string]fhe.Ciphertext, error) {
-	plan := enc.plan
+	plan := s.plan
 	if !receipt.Wait && !isUncheckedKey(receipt.Key) {
-		return b.rerunSubmitted(ctx, receipt, enc, task, r)
+		return b.rerunSubmitted(ctx, receipt, s, task, r)
 	}
 	if !receipt.Wait {
 		outputs, n, err := b.fetchOutputs(ctx, plan, task)
 		r.Bytes.Download = n
-		if err != nil || receipt.Setup.IsZero() {
-			return outputs, err
+		if !receipt.Setup.IsZero() {
+			r.Attestation = Attestation{State: AttestationUnverified, Setup: receipt.Setup.String()}
 		}
-		r.Attestation = Attestation{State: AttestationUnverified, Setup: receipt.Setup.String()}
-		digests, err := outputDigests(plan, task.GetOutputs())
-		if err != nil {
-			return nil, err
-		}
-		// A later proof must cover the outputs that were decrypted.
-		receipt.Outputs = digestsOf(digests)
-		return outputs, b.client.keepReceipt(receipt)
+		return outputs, err
 	}
 	task, err := b.client.watchProof(ctx, task)
 	if err != nil {
@@ -320,14 +320,17 @@ func (b *Brain) submittedOutputs(
 	return vouched(plan, proven)
 }
 
-// secretOnly loads a secret key but never generates one, since a new key could not decrypt the
-// result.
-func (c *Client) secretOnly(
-	ctx context.Context, name string, params *fhe.Params,
-) (*keyring.Keys, error) {
-	if err := c.keyring.Check(name, params.Name()); err != nil {
+// secretOnly returns a task's secret key, which the caller must wipe. It is refused once the stored
+// key has been removed.
+func (c *Client) secretOnly(ctx context.Context, key keyring.Order) (*keyring.Keys, error) {
+	err := c.keyring.Check(key.Name, key.Params.Name())
+	if errors.Is(err, ErrMissing) {
+		return nil, fmt.Errorf("%w: key %s was removed during the request", ErrRefused, key.Name)
+	}
+	if err != nil {
 		return nil, err
 	}
-	secret, err := c.keyring.Secret(ctx, keyring.Order{Name: name, Params: params})
+
+	secret, err := c.keyring.Secret(ctx, key)
 	return &keyring.Keys{Secret: secret}, err
 }

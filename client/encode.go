@@ -179,7 +179,7 @@ func (b *Brain) decodeAll(
 	b.client.event(ctx, Event{Phase: "decode"})
 	first := questions[0]
 	budgets := cmp.Or(first.budgets, first.pace)
-	e = b.prepareEvidence(ctx, first, e)
+	e = b.prepareEvidence(first.args, e)
 
 	of := b.decodeSeries(first.args, len(questions), e)
 	if budgets.Shared { // These budgets were calibrated with the precision.
@@ -206,7 +206,7 @@ func (s *share) replies(
 		if enc.refused == nil {
 			enc.refused = b.checkTolerance(enc, values[i], e)
 		}
-		if b.Unchecked() {
+		if e.unchecked && b.manifest.Bootstraps() {
 			enc.notices = append(enc.notices, uncheckedNotice)
 		}
 		if enc.refused != nil && e.read != nil {
@@ -229,6 +229,9 @@ func (s *share) replies(
 		}
 		enc.notices = append(enc.notices, b.guessNotices(values[i])...)
 		list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
+		if b.roundsScores() {
+			noteRounding(&list[i])
+		}
 	}
 	return list
 }

@@ -28,10 +28,17 @@ type sending struct {
 	detached bool
 	// single means that the task answers one request.
 	single bool
-	// renewed is the key of a shareable task. It is zero for the stored key.
-	renewed keyring.Order
+	// rows is the number of requests that it answers.
+	rows      int
+	journaled journaled
 
 	// send sets the remaining fields.
+
+	// key is the task's key. retired marks one that an earlier release has used: its task may be
+	// collected, but nothing is sent under it.
+	key     keyring.Order
+	retired bool
+
 	keys   *keyring.Keys
 	inputs []ckks.Input
 	// proof is nil if none is requested.
@@ -39,14 +46,13 @@ type sending struct {
 	// submitted is called when the node has accepted the task.
 	submitted func()
 
-	// evidence is set when the outputs have passed their check.
-	evidence evidence
 	// unconfirmed is the ID of a repeatable task that the caller must confirm.
 	unconfirmed []byte
 }
 
 // send encrypts a request, uploads it and submits its task. It calls uploaded just before the
-// submission, to start work that overlaps the node's. Bytes and timings are added to r.
+// submission, to start work that overlaps the node's. Bytes and timings are added to r. The caller
+// must release the key, also after an error.
 func (b *Brain) send(
 	ctx context.Context, s *sending, watch *base.Stopwatch, r *Result, uploaded func(),
 ) (_ *cerberusv1.Task, err error) {
@@ -58,11 +64,10 @@ func (b *Brain) send(
 	}
 	watch.Skip()
 
-	order := s.renewed
-	if !order.Renewed() {
-		order = b.keyOrder(s.plan)
+	if err := b.chooseKey(ctx, s); err != nil {
+		return nil, err
 	}
-	if s.keys, err = b.client.keyring.Load(ctx, order); err != nil {
+	if s.keys, err = b.client.keyring.Load(ctx, s.key); err != nil {
 		return nil, err
 	}
 	watch.Lap(&r.Timings.Keygen)
@@ -71,6 +76,15 @@ func (b *Brain) send(
 		return nil, err
 	}
 	watch.Lap(&r.Timings.Encrypt)
+
+	once, id, err := b.newTask(s)
+	if err != nil {
+		return nil, err
+	}
+	if s.retired {
+		uploaded()
+		return b.client.retiredTask(ctx, id)
+	}
 
 	enclosed, err := b.uploadAll(ctx, b.client.blobs, s.keys, s.inputs, &r.Bytes)
 	if err != nil {
@@ -82,10 +96,6 @@ func (b *Brain) send(
 	}
 	uploaded()
 
-	once, id, err := b.newTask(s)
-	if err != nil {
-		return nil, err
-	}
 	task, err := b.submit(ctx, s, once, id)
 	if err != nil {
 		if !s.detached && ctx.Err() != nil {
@@ -95,6 +105,26 @@ func (b *Brain) send(
 		return nil, retry.Advise(b.recoverable(ctx, s, id), b.whereTo(ctx, err))
 	}
 	return task, nil
+}
+
+// submittedTask returns a task that was submitted earlier. A node cannot substitute another.
+func (c *Client) submittedTask(ctx context.Context, id abi.TaskID) (*cerberusv1.Task, error) {
+	task, err := c.Task(ctx, id)
+	if err == nil && !bytes.Equal(task.GetId(), id[:]) {
+		return nil, fmt.Errorf("%w: requested task %s, but the node returned %.32x", ErrVerification, id,
+			task.GetId())
+	}
+	return task, err
+}
+
+// retiredTask returns a task that an earlier release may have submitted. If the cluster does not
+// have it, the error is an [endedError].
+func (c *Client) retiredTask(ctx context.Context, id abi.TaskID) (*cerberusv1.Task, error) {
+	task, err := c.submittedTask(ctx, id)
+	if base.RefusedFor(err, "unknown_task") {
+		return nil, endedError{err}
+	}
+	return task, err
 }
 
 // collecting says how the result of a task is collected.
@@ -142,7 +172,8 @@ func (b *Brain) exchange(
 	if err != nil {
 		return nil, err
 	}
-	ctx = b.recoverable(ctx, s, abi.TaskID(task.GetId()))
+	id := abi.TaskID(task.GetId())
+	ctx = b.recoverable(ctx, s, id)
 	if s.proof != nil {
 		r.Attestation = Attestation{State: AttestationUnverified, Setup: s.proof.digest.String()}
 	}
@@ -153,11 +184,17 @@ func (b *Brain) exchange(
 			return b.checkedOutputs(ctx, s, task, &local, watch, r)
 		},
 	})
-	if errors.As(err, new(refundedError)) {
+	if errors.As(err, new(refundedError)) && !s.retired {
 		b.payment.budget().Return(b.taskPriceMax())
 	}
 	if err != nil {
 		return nil, retry.Advise(ctx, b.whereTo(ctx, err))
+	}
+
+	if s.nonce != nil || s.detached || r.Attestation.State == AttestationUnverified {
+		if err := b.client.pinOutputs(id, s.plan, outputs); err != nil {
+			return nil, err
+		}
 	}
 	return outputs, nil
 }
@@ -204,17 +241,12 @@ func (b *Brain) checkedOutputs(
 		r.Attestation.VerifyMS = base.Millis(local.again.took)
 		watch.Lap(&r.Timings.Attest)
 		if err == nil {
-			s.evidence.rerun = true
 			b.answered(ctx, s, task)
 		}
 		return outputs, err
 	}
 	outputs, n, err := b.fetchOutputs(ctx, s.plan, task)
-	switch {
-	case err != nil:
-	case s.proof != nil:
-		err = b.keepOutputs(s, task)
-	default:
+	if err == nil && s.proof == nil {
 		b.answered(ctx, s, task)
 	}
 	r.Bytes.Download = n

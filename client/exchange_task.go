@@ -8,18 +8,29 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
-	"github.com/cerberus-host/cerberus/client/internal/keyring"
+	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // taskOptions configure [Brain.runTask].
 type taskOptions struct {
 	// many selects the Plan for many questions.
 	many bool
-	// nonce, if not nil, makes the task repeatable: see [keyring.Keys.Random].
-	nonce []byte
+
+	journaled
+}
+
+// journaled is the part of a task that a journal records. It is zero without a journal.
+type journaled struct {
+	// entry has the nonce that makes the task repeatable: the same rows then give the same task.
+	entry journal.Entry
+	// resumed means that the entry names the task's key. Otherwise record must store the entry with
+	// the new key before anything is sent.
+	resumed bool
+	record  func(journal.Entry) error
 }
 
 // A finishedTask is a task whose outputs have arrived and passed their check.
@@ -29,6 +40,7 @@ type finishedTask struct {
 	questions []*encoded
 	sent      sending
 	outputs   map[string]fhe.Ciphertext
+	grids     *stated.Grids
 	watch     base.Stopwatch
 	started   time.Time
 }
@@ -50,9 +62,12 @@ func (b *Brain) runTask(
 	if err != nil {
 		return nil, err
 	}
-	if o.many && len(requests) > b.places(d, args) {
+	if o.many && !o.resumed && len(requests) > b.places(d, args) {
 		return nil, fmt.Errorf("%w: %w: %d were given, Brain %s takes %d", ErrUsage, ErrRoom,
 			len(requests), b.name, b.places(d, args))
+	}
+	if t.grids, err = b.grids(ctx, d, args); err != nil {
+		return nil, err
 	}
 	if t.questions, err = b.encodeAll(ctx, requests, args, false); err != nil {
 		return nil, err
@@ -68,7 +83,7 @@ func (b *Brain) runTask(
 		inputs := ckks.Pack(d.plan.Inputs, d.layout(), plaintexts(t.questions))
 		t.sent = sending{encoded: &encoded{derived: d, args: args, inputs: inputs}}
 	}
-	t.sent.nonce = o.nonce
+	t.sent.nonce, t.sent.rows, t.sent.journaled = o.entry.Nonce, len(requests), o.journaled
 	t.Result = Result{
 		Brain: b.name, Module: b.module, Attestation: Attestation{State: AttestationNone},
 		PublicArguments: argsMap(args), Work: squeeze.Work(d.plan), Version: b.manifest.Version,
@@ -76,14 +91,7 @@ func (b *Brain) runTask(
 	}
 	t.watch.Lap(&t.Timings.Encode)
 
-	if b.shareable {
-		release, err := b.claimKey(ctx, &t.sent, len(requests))
-		if err != nil {
-			return nil, err
-		}
-		defer release()
-	}
-
+	defer b.releaseKey(ctx, &t.sent)
 	t.outputs, err = b.exchange(ctx, &t.sent, &t.watch, &t.Result)
 	return t, err
 }
@@ -98,16 +106,12 @@ func (b *Brain) openTask(ctx context.Context, t *finishedTask) (_ *Replies, err 
 		return &replies, err
 	}
 
-	e := t.sent.evidence
-	if b.shareable {
-		e.bounds = roundScores(values, e.bounds)
+	e := evidenceOf(t.Attestation)
+	if t.grids != nil {
+		e.bounds = round(t.grids, t.questions, values, e.rerun)
 	}
 
 	replies.List = b.decodeAll(ctx, t.questions, values, e)
-	if b.shareable {
-		noteRounding(replies.List, largest(t.sent.evidence.bounds)/2)
-	}
-
 	t.watch.Lap(&replies.Timings.Decrypt)
 	replies.Timings.Total = base.Millis(b.client.now().Sub(t.started))
 	return &replies, nil
@@ -115,16 +119,12 @@ func (b *Brain) openTask(ctx context.Context, t *finishedTask) (_ *Replies, err 
 
 // decryptTask returns the scores at each place of a task.
 func (b *Brain) decryptTask(ctx context.Context, t *finishedTask) ([]scores, error) {
-	keys := t.sent.keys
-	if t.sent.renewed.Renewed() {
-		// The task has released its key, since its caller may never open it.
-		secret, err := b.client.keyring.Secret(ctx, t.sent.renewed)
-		if err != nil {
-			return nil, err
-		}
-		defer secret.Wipe()
-		keys = &keyring.Keys{Secret: secret}
+	// The task has released its key, since its caller may never open it.
+	keys, err := b.client.secretOnly(ctx, t.sent.key)
+	if err != nil {
+		return nil, err
 	}
+	defer keys.Secret.Wipe()
 
 	if !t.sent.single {
 		return b.decryptPlaces(ctx, t.sent.derived, keys, t.outputs)

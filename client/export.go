@@ -58,9 +58,8 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 // [Attestation.Bundle] names, and the ID of its task. Unlike [Client.Export], it gives a node no
 // choice of the bundle, and stores nothing that belongs to the task.
 //
-// With the pack, the exact scores of an answer say something about the secret key. Pass both on
-// only if the Brain was opened with [OpenOptions.Shareable]. That keeps the pack available for
-// [ShareableFor], unless the cluster drops its task earlier.
+// The pack may be passed on together with the answer, whose scores are rounded. It is available for
+// as long as the cluster keeps the task.
 func (c *Client) ExportBundle(
 	ctx context.Context, digest abi.Digest,
 ) (_ *Pack, _ abi.TaskID, err error) {

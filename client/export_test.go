@@ -69,3 +69,7 @@ func (c *Client) SetFree(memory, disk int64) {
 	c.freeMemory = func() int64 { return memory }
 	c.freeDisk = func(string) (int64, error) { return disk, nil }
 }
+
+// AskAsReleased makes the client ask public Brains as release 0.8.0 did: with exact scores, under
+// the stored key.
+func (c *Client) AskAsReleased() { c.exactScores = true }

@@ -49,6 +49,7 @@ func TestKeySetsForLevels(t *testing.T) {
 		{"and more levels", old, false, "cube", 0},
 	} {
 		u := newUserOf(t, node.URL, step.store)
+		u.AskAsReleased() // Only a stored key has several key sets.
 		if step.older {
 			older(u)
 		}

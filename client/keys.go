@@ -69,8 +69,8 @@ func (c *Client) ImportKey(name, params string, raw []byte) error {
 }
 
 // RemoveKey deletes a secret key and the key sets made from it. Results that were encrypted
-// under it can never be read again; requests under way that need it are refused. Renewed keys
-// that were derived from it last as long as their requests and journal entries.
+// under it can never be read again; requests under way that need it are refused. The renewed keys
+// of a sealed Brain last as long as their requests and journal entries.
 func (c *Client) RemoveKey(name, params string) error {
 	return c.keyring.Remove(name, params)
 }

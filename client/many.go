@@ -40,7 +40,8 @@ type Reply struct {
 var ErrRoom = errors.New("too many requests for one task")
 
 // Places returns how many requests [Brain.AskMany] accepts with the same public arguments as the
-// given request. It is 1 for a Brain that answers one at a time: its vectors leave no room for
+// given request. A task has no more scores than its key may open, which is an eighth of the key's
+// degree. The result is 1 for a Brain that answers one at a time: its vectors leave no room for
 // another question, or it was registered before there were Plans for many.
 func (b *Brain) Places(ctx context.Context, request []byte) (_ int, err error) {
 	defer b.client.closing(ctx, &err)

@@ -24,10 +24,16 @@ import (
 // encode refuses them.
 func lengths(t *testing.T) []byte {
 	t.Helper()
-	const free = 1024
 	m := hosttest.SquareManifest("lengths")
-	m.Task, m.Answer = abi.TaskRegress, abi.Answer{Numbers: []string{"z"}}
 	m.Inputs[0].Bound, m.Outputs[0].Bound = 1<<19, 8
+	return lengthsOf(t, m)
+}
+
+// lengthsOf is [lengths] with the bounds and the vectors of a manifest.
+func lengthsOf(t *testing.T, m *abi.Manifest) []byte {
+	t.Helper()
+	const free = 1024
+	m.Task, m.Answer = abi.TaskRegress, abi.Answer{Numbers: []string{"z"}}
 	length := w.Cat(w.I32Const(atText), w.I32Const(4), w.I32Const(0), w.I32Const(0), w.Call(callText))
 	encode := w.Cat(
 		w.I32Const(free), length, []byte("\xb7"+constHalf+opTimes+opStore),
@@ -36,9 +42,9 @@ func lengths(t *testing.T) []byte {
 		trapIfRefused(put(atX, 0, free, 1)),
 	)
 	decode := w.Cat(
-		w.I32Const(atY), w.I32Const(1), w.I32Const(free), w.I32Const(4), w.Call(callResult),
-		[]byte(opDrop), w.I32Const(atZ), w.I32Const(1), w.I32Const(free), []byte(opLoad),
-		w.Call(callNumber), []byte(opDrop),
+		w.I32Const(atY), w.I32Const(1), w.I32Const(free), w.I32Const(m.Outputs[0].Length),
+		w.Call(callResult), []byte(opDrop), w.I32Const(atZ), w.I32Const(1), w.I32Const(free),
+		[]byte(opLoad), w.Call(callNumber), []byte(opDrop),
 	)
 	return guestWith(t, m, encode, w.Cat(inputX(), inputX(), w.Call(callMul)), decode)
 }
@@ -84,7 +90,8 @@ func TestAskMany(t *testing.T) {
 			continue
 		}
 		want := float64(n*n) / 4
-		if have, _ := reply.Answer.Get("z"); reply.Err != nil || math.Abs(have-want) > 1e-3 {
+		if have, _ := reply.Answer.Get("z"); reply.Err != nil ||
+			math.Abs(have-want) > min(reply.Precision.Scores, 0.03) {
 			t.Errorf("place %d: %g instead of %g, %v", i, have, want, reply.Err)
 		}
 	}
@@ -101,7 +108,7 @@ func TestAskManyLimits(t *testing.T) {
 	node.Install(2, guest(t, publicManifest("public"), honest()))
 	brain := newUser(t, node.URL).open(t, "lengths")
 	places, err := brain.Places(t.Context(), []byte("a"))
-	if err != nil || places != 128 {
+	if err != nil || places != rowsPerKey {
 		t.Fatalf("%d places, %v", places, err)
 	}
 	if _, err = brain.AskMany(t.Context(), texts(make([]int, places+1)...)); !errors.Is(err,

@@ -223,7 +223,7 @@ func TestReceipts(t *testing.T) {
 		Arguments: "exam=sum", Plan: abi.SumDigest([]byte("p")),
 		Inputs: []NamedDigest{{"x", abi.SumDigest([]byte("x"))}}, KeySet: abi.SumDigest([]byte("k")),
 	}
-	if err := c.keepReceipt(want); err != nil {
+	if err := c.writeReceipt(want); err != nil {
 		t.Fatal(err)
 	}
 	got, err := c.Receipt(abi.TaskID{1})

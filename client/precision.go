@@ -8,20 +8,19 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
-// Precision says how far an answer can be from that of [Brain.Plain]. For a verified answer it is a
-// bound that holds whatever the node did, and it does not depend on the decrypted values. After a
-// rerun it is the measured difference, which like the answer is for the key holder only. For a
+// Precision says how far an answer can be from that of [Brain.Plain]. The scores of a public Brain
+// are compared with the plain result and rounded, so their bound holds whatever the node did. After
+// a rerun, the numbers and the label are compared with the plain answer. A Brain that bootstraps is
+// not rounded: its Precision is the measured difference, which is as secret as its scores. For a
 // sealed Brain it bounds the rounding of an answer that honest members have computed.
 //
 // If Formula is set, the bounds also cover the Brain's own error, and so hold against its exact
-// formula. An unchecked answer then has a Precision too, which holds if the node was honest. That
-// of a detached question depends on the decrypted values, because its request is not stored.
+// formula.
 type Precision struct {
 	// Scores is the largest difference of a score, which is an element of an output vector.
 	Scores float64 `json:"scores"`
@@ -80,7 +79,7 @@ const (
 	// that out, unless the answer is [Precision.Borderline]. For a sealed Brain it means that the
 	// rounding might have changed the label.
 	LabelOpen = "open"
-	// LabelDiffers means that the noise of an honest run has changed the label.
+	// LabelDiffers means that the noise of an honest run, or its rounding, has changed the label.
 	LabelDiffers = "differs"
 )
 
@@ -98,23 +97,22 @@ func (p *Precision) LabelNotice() string {
 		return "an overflow may have changed the label"
 	case p.Borderline:
 		return "the label is open: the exact formula may give another one"
-	case p.Formula != "":
-		return "the label is open: encryption may have changed it; ask with --attest=rerun"
-	case p.Model != "":
+	case p.Model != "" && p.Formula == "":
 		return "the scores are so close that their rounding may have changed the label"
 	default:
-		return "the proof does not settle the label: ask with --attest=rerun"
+		return "the label is open: encryption may have changed it; ask with --attest=rerun"
 	}
 }
 
 // scores holds output vectors by name.
 type scores = map[string][]float64
 
-// evidence is the basis of a [Precision]. The zero value stands for an unchecked result.
+// evidence is the basis of a [Precision].
 type evidence struct {
-	// bounds has the proven bound of each output; it is nil without a verified proof, unless unchecked
-	// is set. It then assumes an honest node.
-	bounds    map[string]float64
+	// bounds has the largest error of each rounded output of a public Brain. A Brain that bootstraps
+	// has them only without a check, and they then assume an honest node.
+	bounds map[string]float64
+	// unchecked is set if neither a proof nor a rerun vouches for the result of a public Brain.
 	unchecked bool
 	// rerun is set if this client computed the same bytes.
 	rerun bool
@@ -127,13 +125,10 @@ type evidence struct {
 	readTime time.Duration
 }
 
-// provenBounds returns the proven bound of each output.
-func provenBounds(noise fhe.Noise) map[string]float64 {
-	bounds := make(map[string]float64, len(noise.Outputs))
-	for _, o := range noise.Outputs {
-		bounds[o.Name] = o.Proven
-	}
-	return bounds
+// evidenceOf returns the evidence that the check of a public Brain's task gives.
+func evidenceOf(a Attestation) evidence {
+	rerun := a.State == AttestationRerun
+	return evidence{rerun: rerun, unchecked: !rerun && a.State != AttestationVerified}
 }
 
 // runs returns the largest numbers of ordinary runs and of error runs that precision makes for one
@@ -150,7 +145,7 @@ func (e evidence) runs(m *abi.Manifest, outputs []abi.Output) (ordinary, errorRu
 		ordinary, spreads = 1, 1
 	}
 	if stated.AgainstFormula(m) && e.rounding == nil {
-		spreads++
+		spreads = 1 + count(e.bounds != nil)
 	}
 
 	if m.Answer.Errors != "" && e.recipe == nil {
@@ -171,8 +166,8 @@ func (s *share) precision(
 		return b.overflowPrecision(e)
 	case stated.AgainstFormula(b.manifest):
 		return s.formulaPrecision(ctx, enc, e, values, answer)
-	case e.rerun:
-		return s.measure(ctx, enc, values, answer)
+	case e.rerun && enc.plain != nil:
+		return s.measure(ctx, enc, e, values, answer)
 	case !sealed && e.bounds == nil:
 		return nil
 	}
@@ -180,7 +175,10 @@ func (s *share) precision(
 	bounds, decoder := e.rounding, s.decoder(ctx, enc, e)
 	var spread stated.Spread
 	if !sealed {
-		bounds, values = e.bounds, enc.plain
+		bounds = e.bounds
+	}
+	if !sealed && enc.plain != nil {
+		values = enc.plain
 		answer, spread.Err = decoder.Run(values)
 	}
 	if spread.Err == nil {
@@ -189,7 +187,10 @@ func (s *share) precision(
 
 	p := b.newPrecision(e, bounds)
 	p.Sampled = spread.SpotChecked
-	if spread.Settled {
+	switch {
+	case spread.Settled && e.unchecked:
+		p.Label = ""
+	case spread.Settled:
 		p.Label = LabelSettled
 	}
 	if sealed || p.Label != LabelOpen {
@@ -227,8 +228,10 @@ func (b *Brain) overflowPrecision(e evidence) *Precision {
 }
 
 // measure compares the result of a rerun with the plain result.
-func (s *share) measure(ctx context.Context, enc *encoded, values scores, got Answer) *Precision {
-	p := &Precision{Scores: largest(differences(enc.plain, values))}
+func (s *share) measure(
+	ctx context.Context, enc *encoded, e evidence, values scores, got Answer,
+) *Precision {
+	p := &Precision{Scores: largest(e.encryption(enc, values))}
 	plain, err := s.decode(ctx, enc, enc.plain, nil)
 	switch {
 	case err != nil:
@@ -257,6 +260,15 @@ func (s *share) decoder(ctx context.Context, enc *encoded, e evidence) *stated.D
 			return errs, err
 		},
 	}
+}
+
+// encryption returns the error of each output of a public Brain: its bound, or for one that is not
+// rounded the measured difference.
+func (e evidence) encryption(enc *encoded, values scores) map[string]float64 {
+	if e.bounds == nil {
+		return differences(enc.plain, values)
+	}
+	return e.bounds
 }
 
 // differences returns the largest difference within each output.

@@ -1,10 +1,8 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"math"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/stated"
@@ -41,16 +39,13 @@ func (s *share) formulaPrecision(
 	m := s.brain.manifest
 	outputs, decoder := m.OutputsFor(enc.args), s.decoder(ctx, enc, e)
 
-	encryption := e.bounds
-	if e.rerun {
-		encryption = differences(enc.plain, values)
-	}
+	encryption := e.encryption(enc, values)
 	whole := e.rounding
 	if whole == nil {
 		whole = stated.Whole(outputs, encryption)
 	}
 
-	// A sealed Brain and a detached question have no plain result, so their error is not split.
+	// A sealed Brain and some receipts have no plain result, so their error is not split.
 	var total, own stated.Spread
 	if enc.plain == nil || e.rounding != nil {
 		total = decoder.Spread(answer, values, whole)
@@ -59,10 +54,14 @@ func (s *share) formulaPrecision(
 		total.Err = err
 	} else {
 		own = decoder.Spread(plain, enc.plain, stated.Own(outputs))
-		if e.rerun {
-			total = own.Plus(stated.Between(plain, answer))
-		} else {
+		if e.bounds != nil {
 			total = own.Plus(decoder.Spread(plain, enc.plain, encryption))
+		}
+
+		// After a rerun the result is known to be honest, so the plain answer can settle a doubt.
+		doubt := e.bounds == nil || total.Err != nil || answer.Label != "" && !total.Settled
+		if e.rerun && doubt {
+			total = own.Plus(stated.Between(plain, answer))
 		}
 	}
 
@@ -119,61 +118,14 @@ func formulaOf(m *abi.Manifest, e evidence) string {
 
 // prepareEvidence adds what finding the precision needs to e. That is too slow for the budget of
 // decode, and depends only on public data.
-func (b *Brain) prepareEvidence(ctx context.Context, enc *encoded, e evidence) evidence {
+func (b *Brain) prepareEvidence(args abi.Args, e evidence) evidence {
 	formula := stated.AgainstFormula(b.manifest)
-	if e.bounds != nil || e.rounding != nil || formula {
+	if e.bounds != nil && !e.rerun || e.rounding != nil || formula {
 		e.recipe = b.recipe()
 	}
 
-	if formula && e.bounds == nil && e.rounding == nil && !e.rerun {
-		e.bounds, e.unchecked = b.honestBounds(ctx, enc), true
+	if formula && e.unchecked && b.manifest.Bootstraps() {
+		e.bounds = b.toleranceBounds(args)
 	}
 	return e
-}
-
-// honestBounds returns the most by which encryption changes each output on an honest node. For a
-// Brain with proofs this is the proven bound, so a later verification confirms the same error. An
-// output without a known bound gets the width of its range.
-func (b *Brain) honestBounds(ctx context.Context, enc *encoded) map[string]float64 {
-	if bounds := enc.honest.Load(); bounds != nil {
-		return *bounds
-	}
-
-	m := b.manifest
-	var noise map[string]float64
-	if !m.Bootstraps() {
-		noise = b.planNoise(ctx, enc)
-	}
-
-	bounds := make(map[string]float64)
-	for _, o := range m.OutputsFor(enc.args) {
-		bounds[o.Name] = 2 * float64(o.Bound)
-		if bound, known := noise[o.Name]; known && bound < bounds[o.Name] {
-			bounds[o.Name] = bound
-		}
-		if m.Bootstraps() {
-			bits := cmp.Or(m.ToleranceBits, abi.BootstrapToleranceBits)
-			bounds[o.Name] = math.Ldexp(float64(o.Bound), -bits)
-		}
-	}
-
-	if noise != nil {
-		enc.honest.Store(&bounds)
-	}
-	return bounds
-}
-
-// planNoise returns the Plan's error of encryption, or nil if it cannot be computed. The answer has
-// been paid for by then, so it is given with a wide error instead of being withheld.
-func (b *Brain) planNoise(ctx context.Context, enc *encoded) map[string]float64 {
-	compiled, err := b.constants(ctx, enc.args, enc.derived)
-	if err != nil {
-		return nil
-	}
-
-	noise, err := compiled.Guarantee()
-	if err != nil {
-		return nil
-	}
-	return stated.Encryption(b.manifest, noise)
 }

@@ -53,7 +53,13 @@ func TestPrecisionNearPole(t *testing.T) {
 			module = bytes.Replace(module, []byte("is missing: the"), []byte("is missing; the"), 1)
 		}
 		node.Install(uint32(9+i), module)
-		r := ask(t, u, name, `{"x": 1e-10}`)
+		// A smaller score is rounded to the pole itself.
+		near := 0.7 * ask(t, u, name, `{"x": 0.5}`).Precision.Scores
+		if _, err := u.open(t, name).Ask(t.Context(), fmt.Appendf(nil, `{"x": %g}`, near/4)); err == nil {
+			t.Errorf("%s has an answer at the pole", name)
+		}
+
+		r := ask(t, u, name, fmt.Sprintf(`{"x": %g}`, near))
 		if len(r.Precision.Numbers) != 0 || !strings.Contains(fmt.Sprint(r.Notices), "no known bound") {
 			t.Errorf("%s, near the pole: %+v with %+v and %q", name, r.Answer, r.Precision, r.Notices)
 		}
@@ -102,7 +108,7 @@ func TestProvenBitsIncludeTheLoss(t *testing.T) {
 	u := newTrier(t, node.URL)
 	r := ask(t, u, "lossy", `{"x": 1}`)
 	z, _ := r.Answer.Get("z")
-	if off := math.Abs(z - 2); off < 0.01 || off > r.Precision.Numbers["z"] ||
+	if off := math.Abs(z - 2); r.Precision.Scores < 0.25 || off > r.Precision.Numbers["z"] ||
 		r.Attestation.ProvenBits != 1 || r.Attestation.HonestBits != 2 {
 		t.Errorf("the error is %g, with %+v and %#v", off, r.Precision, r.Attestation)
 	}

@@ -31,7 +31,7 @@ func TestProvenPrecision(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	most := math.Ldexp(1, -got.Attestation.ProvenBits)
+	most := math.Ldexp(1.5, -got.Attestation.ProvenBits)
 	for n, label := range []string{client.LabelSettled, client.LabelOpen, client.LabelSettled} {
 		p := got.List[n].Precision
 		if p == nil || p.Label != label || p.Scores > most || p.Scores <= most/2 {

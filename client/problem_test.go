@@ -171,7 +171,7 @@ func outerTroubles() map[string]trouble {
 				t.Fatal(err)
 			}
 			c.store = tellingStore{dir}
-			return c.keepReceipt(&Receipt{Task: "1"})
+			return c.writeReceipt(&Receipt{Task: "1"})
 		}, nil, map[string]string{"file": "receipts/1.json"}},
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 const (
 	receiptFolder   = "receipts"
-	receiptBytesMax = 64 << 10
+	receiptBytesMax = 16 << 20
 )
 
 // NamedDigest is the digest of an input or output of a task.
@@ -38,14 +38,17 @@ type Receipt struct {
 	KeySet abi.Digest `json:"key_set"`
 	// Setup is the digest of the setup under which a proof was requested; zero if none was.
 	Setup abi.Digest `json:"setup"`
-	// Outputs identifies the outputs that were decrypted before their proof was available; empty for
-	// all other tasks.
+	// Outputs identifies the outputs that were decrypted, if the task can be opened again or its proof
+	// came later. It is empty for all other tasks.
 	Outputs []NamedDigest `json:"outputs,omitempty"`
 
 	// The remaining fields are for detached questions; see [Brain.Submit].
 
-	// Key is the name of the secret key that the result is for.
+	// Key is the name of the stored secret key that the result needs.
 	Key string `json:"key,omitempty"`
+	// Secret has the task's renewed key and its plain result, encrypted to that key and the client's
+	// identity. It is nil if the result is for the stored key itself.
+	Secret []byte `json:"secret,omitempty"`
 	// Wait says that the result is decrypted only when its proof verifies. Otherwise it is decrypted
 	// only after a rerun, unless Key begins with "unchecked-".
 	Wait bool `json:"wait,omitempty"`
@@ -57,8 +60,8 @@ type Receipt struct {
 
 func receiptName(task string) string { return receiptFolder + "/" + task + ".json" }
 
-// keepReceipt writes a task's receipt before its result is waited for.
-func (c *Client) keepReceipt(r *Receipt) error {
+// writeReceipt writes a task's receipt before its result is waited for.
+func (c *Client) writeReceipt(r *Receipt) error {
 	raw, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return fmt.Errorf("write receipt: %w", err)
@@ -78,6 +81,12 @@ func (c *Client) Receipt(id abi.TaskID) (*Receipt, error) {
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(r); err != nil || r.Task != id.String() {
 		return nil, errors.Join(fmt.Errorf("%w: the receipt of task %s is corrupt", ErrStore, id), err)
+	}
+
+	if len(r.Outputs) == 0 {
+		if r.Outputs, err = c.pinnedOutputs(id); err != nil {
+			return nil, err
+		}
 	}
 	return r, nil
 }

@@ -11,14 +11,13 @@ import (
 )
 
 // recoverable returns a context whose network errors say how to get the answer of a submitted task.
-// The first such error detaches the task, if that keeps the check that the caller asked for. A
-// receipt cannot name a renewed key.
+// The first such error detaches the task, if that keeps the check that the caller asked for.
 func (b *Brain) recoverable(ctx context.Context, s *sending, id abi.TaskID) context.Context {
 	return retry.WithAdvice(ctx, sync.OnceValue(func() string {
 		const submitted = "the task may be running, and may be charged: "
-		if s.single && !b.rerunNeedsRequest() && !b.outsource && !b.shareable {
+		if s.single && !b.rerunNeedsRequest() && !b.outsource && !s.retired {
 			s.detached = true
-			if b.client.keepReceipt(b.receipt(s, id)) == nil {
+			if b.keepReceipt(context.WithoutCancel(ctx), s, id) == nil {
 				return fmt.Sprintf(submitted+"`cerberus tasks result %s` fetches its answer", id)
 			}
 		}

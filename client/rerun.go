@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -98,13 +99,13 @@ func (r *rerun) same(
 // rerunSubmitted returns the outputs of a detached task if this client computes the same ones. The
 // node supplies the inputs, and the receipt their digests.
 func (b *Brain) rerunSubmitted(
-	ctx context.Context, receipt *Receipt, enc *encoded, task *cerberusv1.Task, r *Result,
+	ctx context.Context, receipt *Receipt, s *sending, task *cerberusv1.Task, r *Result,
 ) (map[string]fhe.Ciphertext, error) {
-	if len(receipt.Inputs) != len(enc.plan.Inputs) {
+	if len(receipt.Inputs) != len(s.plan.Inputs) {
 		return nil, fmt.Errorf("%w: the receipt of task %s is corrupt", ErrStore, receipt.Task)
 	}
 
-	s := &sending{encoded: enc, keys: &keyring.Keys{Digest: receipt.KeySet}}
+	s.keys = &keyring.Keys{Digest: receipt.KeySet}
 	for _, in := range receipt.Inputs {
 		data, err := b.client.download(ctx, in.Digest, cipherBytesMax)
 		if err != nil {
@@ -116,11 +117,7 @@ func (b *Brain) rerunSubmitted(
 	}
 
 	if !receipt.KeySet.IsZero() {
-		node := func(d abi.Digest, limit int64) ([]byte, error) {
-			return b.client.download(ctx, d, limit)
-		}
-
-		set, err := b.client.findKeySet(receipt.KeySet, []Source{node})
+		set, err := b.client.submittedKeySet(ctx, s.key, receipt.KeySet)
 		if err != nil {
 			return nil, fmt.Errorf("find the evaluation keys for the rerun: %w", err)
 		}
@@ -130,9 +127,30 @@ func (b *Brain) rerunSubmitted(
 	again := b.rerun(ctx, s)
 	defer again.close()
 
-	outputs, err := again.same(b, enc.plan, task)
+	outputs, err := again.same(b, s.plan, task)
 	r.Attestation = Attestation{State: AttestationRerun, VerifyMS: base.Millis(again.took)}
 	return outputs, err
+}
+
+// submittedKeySet returns the key set of a detached task. That of a renewed key may be gone from
+// the store and the cluster, but its seed determines it.
+func (c *Client) submittedKeySet(
+	ctx context.Context, key keyring.Order, digest abi.Digest,
+) ([]byte, error) {
+	node := func(d abi.Digest, limit int64) ([]byte, error) { return c.download(ctx, d, limit) }
+	set, err := c.findKeySet(digest, []Source{node})
+	if err == nil || !key.Renewed() {
+		return set, err
+	}
+
+	key = c.keyring.Recover(key, key.Seed)
+	defer c.keyring.Release(ctx, key)
+
+	keys, loadErr := c.keyring.Load(ctx, key)
+	if loadErr != nil || !keys.Digest.Equal(digest) {
+		return nil, cmp.Or(loadErr, err)
+	}
+	return keys.Set, nil
 }
 
 // run executes the Plan of a request on the ciphertexts that were sent.

@@ -97,9 +97,9 @@ func TestRerunIsTheDefault(t *testing.T) {
 	if err != nil || report.Rows != 1 || report.Agreement != 1 || len(report.Refused) != 1 {
 		t.Errorf("got %+v, %v", report, err)
 	}
-	if _, err := brain.Submit(ctx, []byte("a")); !errors.Is(err, client.ErrUsage) ||
-		!strings.Contains(err.Error(), "--attest=none") {
-		t.Errorf("Submit: %v", err)
+	r, err = askDetached(ctx, u, brain)
+	if err != nil || r.Attestation.State != client.AttestationRerun || r.Precision.Scores > 1e-6 {
+		t.Errorf("a detached question: %+v, %v", r, err)
 	}
 }
 

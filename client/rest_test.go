@@ -13,12 +13,12 @@ func TestRest(t *testing.T) {
 	for _, step := range []struct {
 		what       string
 		rest, lose bool
-		sent       bool
+		stored     bool
 	}{
-		{what: "the first question", sent: true},
+		{what: "the first question", stored: true},
 		{what: "the next", lose: true},
-		{what: "after a rest", rest: true, sent: true},
-		{what: "after a rest with the key set in the store", rest: true},
+		{what: "after a rest", rest: true, stored: true},
+		{what: "after a rest with the key set in the store", rest: true, stored: true},
 	} {
 		if step.lose {
 			sets, err := u.store.List("keysets")
@@ -36,8 +36,9 @@ func TestRest(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", step.what, err)
 		}
-		if r.Answer.Label != "yes" || (r.Bytes.Keys > 0) != step.sent {
-			t.Errorf("%s: %s, %d bytes of keys sent", step.what, r.Answer.Label, r.Bytes.Keys)
+		sets := orPanic(u.store.List("keysets"))
+		if r.Answer.Label != "yes" || (len(sets) > 0) != step.stored {
+			t.Errorf("%s: %s, with the key sets %q", step.what, r.Answer.Label, sets)
 		}
 	}
 }

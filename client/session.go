@@ -94,7 +94,7 @@ func (s *Session) Prepare(ctx context.Context) (err error) {
 		}
 	}
 
-	if b.shareable {
+	if b.roundsScores() {
 		if err := b.prepareRenewedKeys(ctx); err != nil {
 			return err
 		}
@@ -105,7 +105,7 @@ func (s *Session) Prepare(ctx context.Context) (err error) {
 	return nil
 }
 
-// preparePlans calibrates the module, and uploads the stored key's sets for a public Brain.
+// preparePlans calibrates the module, and uploads the stored key's sets for a deep Brain.
 func (s *Session) preparePlans(ctx context.Context) error {
 	b := s.brain
 	for _, args := range b.manifest.Combinations() {
@@ -119,7 +119,7 @@ func (s *Session) preparePlans(ctx context.Context) error {
 		if err != nil || b.sealed != nil {
 			return err
 		}
-		if b.shareable {
+		if b.roundsScores() {
 			continue
 		}
 

@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"errors"
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -10,10 +9,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
-	w "github.com/cerberus-host/cerberus/host/wasmtest"
 )
 
 // openShareable starts a node that proves, installs a Brain, and opens it as a shareable one.
@@ -33,82 +30,16 @@ func openShareable(
 	return u, brain
 }
 
-// askRounded asks about some requests, and checks that each score is a rounded one within its
-// stated error.
-func askRounded(t *testing.T, brain *client.Brain, requests [][]byte) *client.Replies {
-	t.Helper()
-	replies, err := brain.AskMany(t.Context(), requests)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for i, reply := range replies.List {
-		plain, err := brain.Plain(t.Context(), requests[i])
-		if err != nil || reply.Err != nil {
-			t.Fatal(err, reply.Err)
-		}
-
-		got, _ := reply.Answer.Get("z")
-		want, _ := plain.Get("z")
-		if stated := reply.Precision.Scores; math.Abs(got-want) > stated {
-			t.Errorf("row %d: %v is not within %v of %v", i, got, stated, want)
-		}
-
-		steps := got / (reply.Precision.Scores / 1.5)
-		if math.Abs(steps-math.Round(steps)) > 1e-4 {
-			t.Errorf("row %d: %v is %v steps, so it has the digits of the noise", i, got, steps)
-		}
-	}
-	return replies
-}
-
-func keySetOf(t *testing.T, u *user, task string) abi.Digest {
-	t.Helper()
-	id, err := abi.ParseTaskID(task)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	receipt, err := u.Receipt(id)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return receipt.KeySet
-}
-
-func TestShareableKeysAreRenewed(t *testing.T) {
+// Neither a renewal nor the end of the client takes the proofs away.
+func TestProofsOutliveTheirKey(t *testing.T) {
 	u, brain := openShareable(t, "lengths", func(n *hosttest.Node) { n.Install(1, lengths(t)) })
-	params, err := fhe.ParamsByName(hosttest.Params)
-	if err != nil {
-		t.Fatal(err)
-	}
 
-	rowsMax := params.N() / 8 / hosttest.SquareLength
-	_, err = brain.AskMany(t.Context(), slices.Repeat(texts(3), rowsMax+1))
-	if !errors.Is(err, client.ErrRoom) {
-		t.Errorf("a task has more scores than a key may open: %v", err)
-	}
-
-	first := askRounded(t, brain, texts(1, 5))
-	last := askRounded(t, brain, slices.Repeat(texts(3), rowsMax-2))
+	first := askRounded(t, brain, slices.Repeat(texts(3), rowsPerKey))
 	next := askRounded(t, brain, texts(2))
-	if keySetOf(t, u, first.Task) != keySetOf(t, u, last.Task) {
-		t.Error("the key was replaced before its limit")
-	}
-	if keySetOf(t, u, first.Task) == keySetOf(t, u, next.Task) {
+	if keySetOf(u, first.Task) == keySetOf(u, next.Task) {
 		t.Error("the key has opened more scores than its limit")
 	}
 
-	stored, err := u.open(t, "lengths").AskMany(t.Context(), texts(2))
-	if err != nil {
-		t.Fatal(err)
-	}
-	set := keySetOf(t, u, stored.Task)
-	if set == keySetOf(t, u, first.Task) || set == keySetOf(t, u, next.Task) {
-		t.Error("exact scores were opened under a shareable key")
-	}
-
-	// Neither the renewal nor the end of the client takes the proofs away.
 	u.Close()
 	later := newUserWith(t, u.Node(), u.store, true)
 	for _, replies := range []*client.Replies{first, next} {
@@ -151,22 +82,8 @@ func TestShareableLinearRows(t *testing.T) {
 	}
 }
 
-func TestShareableRefusesCoarseRounding(t *testing.T) {
-	m := hosttest.SquareManifest("coarse")
-	m.ToleranceBits = 0
-	m.Inputs[0].Bound, m.Outputs[0].Bound = 1<<10, 1
-	node := provingNode(t)
-	cube := w.Cat(inputX(), inputX(), w.Call(callMul), inputX(), w.Call(callMul))
-	node.Install(2, guestWith(t, m, honest(), cube, nil))
-
-	_, err := newTrier(t, node.URL).Open(t.Context(), "coarse", client.OpenOptions{Shareable: true})
-	if !errors.Is(err, client.ErrUsage) || !strings.Contains(err.Error(), "would leave too little") {
-		t.Errorf("got %v", err)
-	}
-}
-
 func TestShareableNeedsVerifiedProofs(t *testing.T) {
-	u, brain := openShareable(t, "lengths", func(n *hosttest.Node) { n.Install(1, lengths(t)) })
+	u, _ := openShareable(t, "lengths", func(n *hosttest.Node) { n.Install(1, lengths(t)) })
 	refused := func(err error, want string) {
 		t.Helper()
 		if !errors.Is(err, client.ErrUsage) || !strings.Contains(err.Error(), want) {
@@ -188,13 +105,4 @@ func TestShareableNeedsVerifiedProofs(t *testing.T) {
 	if !errors.Is(err, client.ErrSetup) {
 		t.Errorf("opened with an untrusted setup: %v", err)
 	}
-
-	_, err = brain.Submit(t.Context(), []byte("a"))
-	refused(err, "a detached question needs a lasting key")
-
-	rows := &client.Rows{List: []client.Row{{Request: []byte("a")}}}
-	err = brain.AskStream(t.Context(), client.Stream{
-		Rows: rows.All(0), Journal: "job", OnAnswers: func([]client.RowAnswer) error { return nil },
-	})
-	refused(err, "a journal needs a lasting key")
 }

@@ -143,9 +143,6 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	} else if table.Session != nil && table.Session.brain.mu != b.mu {
 		return fmt.Errorf("%w: the Stream has the Session of another Brain", ErrUsage)
 	}
-	if err := b.unlessShareable("a journal"); err != nil && table.Journal != "" {
-		return err
-	}
 	if table.Withdrawn != nil && (table.Journal != "" || table.Controls != nil || b.language != nil) {
 		return fmt.Errorf("%w: Withdrawn excludes a Journal, Controls and language Brains", ErrUsage)
 	}

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/client/internal/journal"
@@ -41,14 +42,11 @@ func (p *publicStream) window() int {
 func (*publicStream) pause(context.Context) {}
 
 func (p *publicStream) lookahead(ctx context.Context, first *streamRow) (int, error) {
-	if !p.together {
-		return 1, nil
+	layout, err := p.layout(ctx, first)
+	if p.journal != nil { // The tasks of earlier releases filled all places.
+		return layout.room, err
 	}
-	d, err := p.brain.deriveMany(ctx, first.args)
-	if err != nil {
-		return 0, err
-	}
-	return p.brain.places(d, first.args), nil
+	return layout.places, err
 }
 
 func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int, job, error) {
@@ -58,66 +56,141 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 	if err := p.brain.agreed(); err != nil {
 		return 0, nil, err
 	}
-	places, err := p.lookahead(ctx, rows[0])
+	layout, err := p.layout(ctx, rows[0])
+	if err != nil {
+		return 0, nil, err
+	}
+
 	entry, n, found := p.journal.Find(len(rows), func(i int) int { return rows[i].index })
-	requests, first := requestsOf(rows[:n]), rows[0]
+	if !found {
+		n = min(n, layout.places)
+	}
+
 	return n, func(ctx context.Context) ([]part, error) {
 		if p.allWithdrawn(rows[:n]) {
 			return []part{skip(n)}, nil
 		}
-		b, o := p.payingFor(rows[:n]), taskOptions{many: places > 1, nonce: entry.Nonce}
-		var task *finishedTask
-		var err error
-		lost, lostPrice := entry.Lost, entry.LostPrice
-		if reason := p.cannotResume(entry); found && reason != "" {
-			if found = false; entry.Price != "" {
-				lost, lostPrice = lost+1, lostPrice+entry.Amount()
-				b.client.env.Emit(ctx, journal.PayAgain(n, first.index, reason))
-			}
-		}
-		if found {
-			resumed := b
-			if !entry.Unchecked {
-				resumed = b.underCheckedKey()
-			}
-			task, err = resumed.runTask(ctx, requests, first.args, o)
-		}
-		// A recorded task that has failed or was canceled stays so, and was refunded.
-		if !found || errors.As(err, new(endedError)) {
-			entry = journal.Entry{
-				Size: n, Store: p.store, Price: b.price, Lost: lost, LostPrice: lostPrice,
-				Unchecked: b.attest.unchecked(),
-			}
-			if err = p.journal.SetNonce(first.index, &entry); err == nil {
-				err = p.journal.Write(first.index, entry)
-			}
-			if o.nonce = entry.Nonce; err == nil {
-				task, err = b.runTask(ctx, requests, first.args, o)
-			}
-		}
+
+		parts, err := p.run(ctx, rows[:n], layout, entry, found)
 		if errors.Is(err, errWithdrawn) {
 			return []part{skip(n)}, nil
 		}
+		return parts, err
+	}, nil
+}
+
+// A taskLayout says how the rows with some public arguments share tasks.
+type taskLayout struct {
+	// room is the number of places in the Plan, and places the number that a new task may fill.
+	room, places int
+}
+
+func (p *publicStream) layout(ctx context.Context, first *streamRow) (taskLayout, error) {
+	if !p.together {
+		return taskLayout{room: 1, places: 1}, nil
+	}
+
+	d, err := p.brain.deriveMany(ctx, first.args)
+	if err != nil {
+		return taskLayout{}, err
+	}
+	return taskLayout{room: d.places(), places: p.brain.places(d, first.args)}, nil
+}
+
+// run resumes the task of a journal entry that was found, or else has new tasks answer the rows.
+func (p *publicStream) run(
+	ctx context.Context, rows []*streamRow, layout taskLayout, entry journal.Entry, found bool,
+) ([]part, error) {
+	b, first := p.payingFor(rows), rows[0]
+	if reason := p.cannotResume(entry, layout); found && reason != "" {
+		if found = false; entry.Price != "" {
+			entry.Lost, entry.LostPrice = entry.Lost+1, entry.LostPrice+entry.Amount()
+			b.client.env.Emit(ctx, journal.PayAgain(len(rows), first.index, reason))
+		}
+	}
+
+	if found {
+		resumed := b
+		if !entry.Unchecked {
+			resumed = b.underCheckedKey()
+		}
+
+		// A recorded task that has failed or was canceled stays so, and was refunded.
+		o := taskOptions{many: layout.room > 1, journaled: journaled{entry: entry, resumed: true}}
+		answers, err := p.runTask(ctx, resumed, rows, layout, o)
+		if !errors.As(err, new(endedError)) {
+			return partsOf(answers, err)
+		}
+	}
+
+	var parts []part
+	for chunk := range slices.Chunk(rows, layout.places) {
+		answers, err := p.runNew(ctx, b, chunk, layout, entry)
 		if err != nil {
 			return nil, err
 		}
-		b.client.settle(ctx, task.Task, &task.Cost)
-		if task.Lost = lost; lost > 0 {
-			task.Price = (voucher.Amount(task.Price) + lostPrice).String()
-		}
-		p.confirm(ctx, first.index, places, task.sent.unconfirmed)
-		return []part{func(ctx context.Context) ([]RowAnswer, error) { return p.open(ctx, task) }}, nil
-	}, err
+
+		parts = append(parts, answers)
+		entry = journal.Entry{} // The first task accounts for the lost payments.
+	}
+	return parts, nil
+}
+
+func partsOf(one part, err error) ([]part, error) {
+	if err != nil {
+		return nil, err
+	}
+	return []part{one}, nil
+}
+
+// runNew has a new task answer some rows. Its journal entry replaces old.
+func (p *publicStream) runNew(
+	ctx context.Context, b *Brain, rows []*streamRow, layout taskLayout, old journal.Entry,
+) (part, error) {
+	index := rows[0].index
+	o := taskOptions{many: layout.room > 1}
+	o.entry = journal.Entry{
+		Size: len(rows), Store: p.store, Price: b.price, Lost: old.Lost, LostPrice: old.LostPrice,
+		Unchecked: b.attest.unchecked(),
+	}
+	if err := p.journal.SetNonce(index, &o.entry); err != nil {
+		return nil, err
+	}
+
+	if p.journal != nil {
+		o.record = func(entry journal.Entry) error { return p.journal.Write(index, entry) }
+	}
+	return p.runTask(ctx, b, rows, layout, o)
+}
+
+// runTask runs and settles one task, and returns the part that opens it.
+func (p *publicStream) runTask(
+	ctx context.Context, b *Brain, rows []*streamRow, layout taskLayout, o taskOptions,
+) (part, error) {
+	task, err := b.runTask(ctx, requestsOf(rows), rows[0].args, o)
+	if err != nil {
+		return nil, err
+	}
+
+	b.client.settle(ctx, task.Task, &task.Cost)
+	if task.Lost = o.entry.Lost; task.Lost > 0 {
+		task.Price = (voucher.Amount(task.Price) + o.entry.LostPrice).String()
+	}
+
+	p.confirm(ctx, rows[0].index, layout.room, task.sent.unconfirmed)
+	return func(ctx context.Context) ([]RowAnswer, error) { return p.open(ctx, task) }, nil
 }
 
 // cannotResume returns why the rows of a journal entry need a new task, or "".
-func (p *publicStream) cannotResume(entry journal.Entry) string {
+func (p *publicStream) cannotResume(entry journal.Entry, layout taskLayout) string {
 	switch {
 	case entry.Store != p.store:
 		return "the key of their task is in another --home"
 	case entry.Unchecked && !p.brain.attest.unchecked():
 		// Others may write to the journal, so it must not move checked rows to the unchecked key.
 		return "they were asked with --attest=none or later, which use another key"
+	case entry.Size > layout.places && !entry.Key.IsZero():
+		return "their entry in the journal is corrupt"
 	default:
 		return ""
 	}

@@ -113,7 +113,7 @@ func (b *Brain) submit(
 		return nil, fmt.Errorf("%w: submitted task %s, but the node returned %.32x", ErrVerification, id,
 			task.GetId())
 	}
-	return task, b.client.keepReceipt(b.receipt(s, id))
+	return task, b.keepReceipt(context.WithoutCancel(ctx), s, id)
 }
 
 // submission returns the message that submits a request: digests, public arguments, and small
@@ -154,8 +154,8 @@ func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskReques
 	return req
 }
 
-// receipt returns the client's record of a submitted request.
-func (b *Brain) receipt(s *sending, id abi.TaskID) *Receipt {
+// keepReceipt writes the client's record of a submitted request.
+func (b *Brain) keepReceipt(ctx context.Context, s *sending, id abi.TaskID) (err error) {
 	r := &Receipt{
 		Task: id.String(), Cluster: hex.EncodeToString(b.cluster[:]), Brain: b.name, Module: b.module,
 		Arguments: s.args.String(), Plan: s.digest, KeySet: s.keys.Digest,
@@ -173,19 +173,13 @@ func (b *Brain) receipt(s *sending, id abi.TaskID) *Receipt {
 			r.Refused = s.refused.Error()
 		}
 	}
-	return r
-}
 
-// keepOutputs records the outputs in a task's receipt before the caller sees the answer. A later
-// proof must cover these outputs, rather than ones that the node computes afterwards.
-func (b *Brain) keepOutputs(s *sending, task *cerberusv1.Task) error {
-	outputs, err := outputDigests(s.plan, task.GetOutputs())
-	if err != nil {
-		return err
+	if s.detached && s.key.Renewed() {
+		if r.Secret, err = b.client.sealSecret(ctx, s, r.Task); err != nil {
+			return err
+		}
 	}
-	r := b.receipt(s, abi.TaskID(task.GetId()))
-	r.Outputs = digestsOf(outputs)
-	return b.client.keepReceipt(r)
+	return b.client.writeReceipt(r)
 }
 
 // taskError is the error of a task that ended without a result: an [RPCError] if the cluster

@@ -46,7 +46,7 @@ type Verification struct {
 	Counters    attest.Counters `json:"counters"`
 	Attestation Attestation     `json:"attestation"`
 	// Errors has the largest difference of each output from the exact formula, which is the proven
-	// bound plus the Brain's own error. It is nil for a Brain that declares no error of its own.
+	// bound, its rounding and the Brain's own error. It is nil for a Brain that declares no such error.
 	Errors map[string]float64 `json:"errors,omitempty"`
 	// Sampled reports that the Brain's own error rests on samples, so that Errors is no guarantee.
 	Sampled bool `json:"sampled,omitempty"`
@@ -142,7 +142,8 @@ func (c *Client) verify(
 		Attestation: verified(report),
 	}
 	if manifest := module.manifest; stated.AgainstFormula(manifest) {
-		v.Errors = stated.Whole(manifest.OutputsFor(st.Args), provenBounds(report.Noise))
+		rounded := stated.Rounded(provenBounds(report.Noise))
+		v.Errors = stated.Whole(manifest.OutputsFor(st.Args), rounded)
 		v.Sampled = manifest.Answer.Errors == abi.ErrorsSampled
 	}
 	return v, nil
@@ -337,4 +338,13 @@ func appendInput(
 		return nil, fmt.Errorf("%w: input %s: %w", ErrVerification, in.Name, err)
 	}
 	return append(list, cts...), nil
+}
+
+// provenBounds returns the proven bound of each output.
+func provenBounds(noise fhe.Noise) map[string]float64 {
+	bounds := make(map[string]float64, len(noise.Outputs))
+	for _, o := range noise.Outputs {
+		bounds[o.Name] = o.Proven
+	}
+	return bounds
 }

@@ -11,9 +11,13 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// keySetLife is how long a key set is kept without being used. Clients upload it again
-// when it is gone.
-const keySetLife = 30 * 24 * time.Hour
+// A key set is kept for a time after its last use, and for as long as a task names it. Clients
+// upload it again when it is gone. They replace small ones often, so those go sooner.
+const (
+	keySetLife          = 30 * 24 * time.Hour
+	smallKeySetLife     = 24 * time.Hour
+	smallKeySetBytesMax = 64 << 20
+)
 
 // backupLife is how long a backup can be fetched after it was made.
 const backupLife = time.Hour
@@ -33,11 +37,14 @@ type Catalog struct {
 
 // Life returns when a blob may be forgotten if nothing refers to it, counted from a time in
 // milliseconds; 0 means never.
-func (c *Catalog) Life(k state.BlobKind, fromMS int64) int64 {
+func (c *Catalog) Life(k state.BlobKind, size, fromMS int64) int64 {
 	switch k {
 	case state.BlobCiphertext, state.BlobBundle:
 		return fromMS + c.Retention.Milliseconds()
 	case state.BlobKeySet:
+		if size <= smallKeySetBytesMax {
+			return fromMS + smallKeySetLife.Milliseconds()
+		}
 		return fromMS + keySetLife.Milliseconds()
 	case state.BlobLibrary, state.BlobEnvelope, state.BlobMembers:
 		return fromMS + libraryLife.Milliseconds()
@@ -54,8 +61,8 @@ func (c *Catalog) Commit(
 ) *raftlogv1.CommitBlob {
 	return &raftlogv1.CommitBlob{
 		Digest: x.Digest[:], SizeBytes: uint64(x.Bytes), Kind: raftlogv1.BlobKind(kind),
-		Owner: owner[:], ExpiresMs: c.Life(kind, fromMS), Holders: logbook.Addresses(holders),
-		Regions: x.Regions,
+		Owner: owner[:], ExpiresMs: c.Life(kind, x.Bytes, fromMS),
+		Holders: logbook.Addresses(holders), Regions: x.Regions,
 	}
 }
 

@@ -159,7 +159,7 @@ func checkSize(up blob.Upload) error {
 // of its life.
 func (b *Blobs) keep(ctx context.Context, known state.Blob, up blob.Upload) error {
 	now := b.Time().UnixMilli()
-	until := b.catalog.Life(state.BlobKind(up.Kind), now)
+	until := b.catalog.Life(state.BlobKind(up.Kind), up.Bytes, now)
 	if known.ExpiresMS == 0 || until == 0 || known.ExpiresMS-now > (until-now)/2 {
 		return nil
 	}

@@ -1,14 +1,8 @@
 package stated
 
 import (
-	"math"
-
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/fhe"
 )
-
-// rerunDeviations is the ratio of the bound for an honest node to the deviation of its noise.
-const rerunDeviations = 16
 
 // AgainstFormula reports whether a Brain's errors are stated against its exact formula, which is so
 // for a public Brain with error_ppm and for any Brain with answer.errors.
@@ -24,19 +18,6 @@ func Own(outputs []abi.Output) map[string]float64 {
 		own[o.Name] = float64(o.ErrorPPM) / 1e6 * float64(o.Bound)
 	}
 	return own
-}
-
-// Encryption returns the proven error of each output of a public Brain. For a Brain without proofs
-// it returns a bound on the noise of an honest node.
-func Encryption(m *abi.Manifest, noise fhe.Noise) map[string]float64 {
-	bounds := make(map[string]float64, len(noise.Outputs))
-	for _, o := range noise.Outputs {
-		bounds[o.Name] = o.Proven
-		if m.NeedsRerun() {
-			bounds[o.Name] = math.Ldexp(rerunDeviations, -o.HonestBits)
-		}
-	}
-	return bounds
 }
 
 // Whole returns the error of each output of a public Brain against its exact formula, given that of

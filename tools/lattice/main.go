@@ -12,7 +12,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
@@ -95,10 +94,11 @@ func instancesOf(set rns.PrimeSet, blindingDeviation float64) []instance {
 		instances = append(instances, sparse)
 	}
 
-	// Revealed decisions of trees can give away a quarter of a renewed key's coefficients.
-	if set.Invariant || set.Name == abi.ParamsForest {
+	// The decisions or rounded scores that a renewed key opens can give away a quarter of its
+	// coefficients. Keys for bootstrapping are not renewed.
+	if !set.Bootstrap {
 		revealed := keys
-		revealed.Name += ", revealed decisions"
+		revealed.Name += ", renewed key"
 		revealed.Dimension -= keys.Dimension / 4
 		revealed.Claim = 95
 		instances = append(instances, revealed)

@@ -14,7 +14,7 @@ import (
 
 // An Entry records a task or a block that may have been paid for. It has no secret in clear.
 //
-// Protocol, Key, FirstControl and Long belong to the block's protocol.
+// Protocol, FirstControl and Long belong to the block's protocol.
 type Entry struct {
 	// Protocol names the block's protocol. It is empty for tasks and for CKKS.
 	Protocol string `json:"protocol,omitempty"`

@@ -89,6 +89,15 @@ func (c *Counter) Claim(scores int) (nonce []byte, replaced []Record, _ error) {
 	return nil, replaced, fmt.Errorf("too many processes are using %s", c.Dir)
 }
 
+// Current returns the record that the next claim would continue. It has no nonce if there is none.
+func (c *Counter) Current() Record {
+	_, r, err := c.read()
+	if err != nil || r.Host != c.Host {
+		return Record{}
+	}
+	return r
+}
+
 // file returns the name of a record. Names sort as their numbers do.
 func (c *Counter) file(number uint64) string { return fmt.Sprintf("%s/%019d", c.Dir, number) }
 

@@ -53,7 +53,7 @@ func New(env *base.Env, blobs cerberusv1connect.BlobServiceClient) *Keyring {
 func (r *Keyring) Load(ctx context.Context, o Order) (*Keys, error) {
 	keys, err := r.load(ctx, o)
 	if err == nil && o.Linger > 0 {
-		// A prepared key set is now in use, and its proofs must outlast this process.
+		// A prepared key set is now in use, and its tasks may outlast this process.
 		r.temporary.Delete(keys.Digest)
 	}
 	return keys, err
@@ -143,6 +143,24 @@ func (r *Keyring) build(ctx context.Context, o Order, trimmed *Keys) (*Keys, int
 func (r *Keyring) Secret(ctx context.Context, o Order) (*lattigo.SecretKey, error) {
 	secret, _, err := r.secretFor(ctx, o)
 	return secret, err
+}
+
+// WrappingKey returns a key for storing the secrets of one of a root's tasks, which the label and
+// the parts name. It also depends on the identity, because a root that an earlier release has used
+// may be known to a node.
+func (r *Keyring) WrappingKey(
+	ctx context.Context, root Order, label string, parts ...[]byte,
+) (abi.Digest, error) {
+	keys, err := r.Load(ctx, Order{Name: root.Name, Params: root.Params})
+	if err != nil {
+		return abi.Digest{}, err
+	}
+
+	secret, identity := keys.Secret.Bytes(), r.env.Identity.Marshal()
+	defer clear(secret)
+	defer clear(identity)
+
+	return abi.LabelledDigest(label, append([][]byte{secret, identity}, parts...)...), nil
 }
 
 // cached returns the sufficient keys in memory with the fewest levels, or nil. r.mu must be held.

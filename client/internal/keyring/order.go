@@ -4,6 +4,7 @@ import (
 	"crypto/sha3"
 	"fmt"
 	"io"
+	"math"
 	"path"
 	"strings"
 	"time"
@@ -37,10 +38,14 @@ type Order struct {
 	Seed abi.Digest
 	// Transient keeps the key set of a renewed key out of the store.
 	Transient bool
-	// Linger is how long the key set of a renewed key stays in the cluster after its release, for the
-	// verifiers of its proofs. If the Keyring is closed earlier, the set stays until it expires.
+	// Linger is how long the key set of a renewed key stays in the cluster after its release. If the
+	// Keyring is closed earlier, the set stays until it expires.
 	Linger time.Duration
 }
+
+// UntilExpiry is the [Order.Linger] of a key set that is never revoked. A cluster keeps it for as
+// long as it has a task that names it.
+const UntilExpiry time.Duration = math.MaxInt64
 
 // Renewed reports whether the order is for a renewed key.
 func (o Order) Renewed() bool { return !o.Seed.IsZero() }

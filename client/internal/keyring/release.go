@@ -24,6 +24,14 @@ func (r *Keyring) Retain(o Order) {
 	r.refs[o.Seed]++
 }
 
+// Recover returns a root's renewed key with a seed from a journal or a receipt, and adds a reference
+// to it. Other processes may still use that key, so its release revokes nothing.
+func (r *Keyring) Recover(root Order, seed abi.Digest) Order {
+	root.Seed, root.Transient, root.Linger = seed, true, UntilExpiry
+	r.Retain(root)
+	return root
+}
+
 // Release drops a reference to each of the keys that is a renewed one. After the last, it deletes
 // the key from memory, and its key set from the store and, after [Order.Linger], the cluster.
 func (r *Keyring) Release(ctx context.Context, orders ...Order) {
@@ -33,7 +41,7 @@ func (r *Keyring) Release(ctx context.Context, orders ...Order) {
 		}
 
 		switch set := r.unref(o); {
-		case set.IsZero():
+		case set.IsZero(), o.Linger == UntilExpiry:
 		case o.Linger > 0:
 			r.revokeAfter(set, o.Linger)
 		default:

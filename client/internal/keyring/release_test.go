@@ -46,7 +46,7 @@ func TestKeySetsLinger(t *testing.T) {
 		t.Fatal(err)
 	}
 	root := Order{Name: "default", Params: params, Need: fhe.KeyNeed{Relin: true}, Linger: time.Hour}
-	ring := r.ModuleRing(root, abi.Digest{}, 1)
+	ring := r.BrainRing(root, "brain", 1)
 
 	var prepared []abi.Digest
 	prepare := func() {

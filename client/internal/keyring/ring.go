@@ -3,6 +3,7 @@ package keyring
 import (
 	"bytes"
 	"context"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"os"
@@ -27,6 +28,8 @@ const (
 // use.
 type Ring struct {
 	keyring *Keyring
+	// root orders the stored key alone.
+	root Order
 	// preparing is held by [Ring.PrepareNext].
 	preparing sync.Mutex
 
@@ -35,8 +38,6 @@ type Ring struct {
 	// current is the latest key, to which the ring holds a reference. It has no seed before the first
 	// claim.
 	current Order
-	// claimed counts the scores that the ring has claimed under the current key.
-	claimed int
 	// next, if it has a seed, is the prepared key whose nonce the counter draws next. The ring holds
 	// a reference to it too.
 	next Order
@@ -48,6 +49,7 @@ func (r *Keyring) NewRing(root Order, plan string, limit int) *Ring {
 	g := &Ring{keyring: r, current: root, counter: keycount.Counter{
 		Dir: path.Join(keyCountFolder, root.Name, plan), Limit: limit, Rand: r.env.Rand,
 	}}
+	g.root = Order{Name: root.Name, Params: root.Params}
 	g.detach()
 	return g
 }
@@ -73,21 +75,13 @@ func (r *Keyring) SharedRing(root Order, plan string, limit int) *Ring {
 	return g
 }
 
-// ModuleRing returns the Keyring's own ring for those Plans of a module that need the ordered keys.
-// It counts in memory, so neither another process nor a copy of the store can use its keys.
-func (r *Keyring) ModuleRing(root Order, module abi.Digest, limit int) *Ring {
+// BrainRing is [Keyring.SharedRing] for those Plans of a public Brain that need the ordered keys.
+// The versions of a Brain thus share a key set, if they can.
+func (r *Keyring) BrainRing(root Order, brain string, limit int) *Ring {
 	keys := root.cacheKey(root.Need.Level(root.Params))
-	name := abi.LabelledDigest(ringNameLabel, module[:], []byte(keys))
-	g := r.NewRing(root, name.String(), limit)
-
-	r.renewedMu.Lock()
-	defer r.renewedMu.Unlock()
-	if existing, ok := r.rings[g.counter.Dir]; ok {
-		return existing
-	}
-
-	r.rings[g.counter.Dir] = g
-	return g
+	use := fmt.Appendf(nil, "%d %d", limit, root.Linger)
+	name := abi.LabelledDigest(ringNameLabel, []byte(brain), []byte(keys), use)
+	return r.SharedRing(root, hex.EncodeToString(name[:]), limit)
 }
 
 // Rotate makes the next claim begin a new key, from which on the ring counts in memory.
@@ -104,14 +98,14 @@ func (g *Ring) detach() {
 
 // Claim returns the key for a number of scores. The caller must release it, and the retired keys.
 func (g *Ring) Claim(ctx context.Context, scores int) (key Order, retired []Order, err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-
-	old := g.current
-	root, err := g.keyring.Load(ctx, Order{Name: old.Name, Params: old.Params})
+	root, err := g.keyring.Load(ctx, g.root)
 	if err != nil {
 		return Order{}, nil, err
 	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	old := g.current
 
 	// The store may be read-only. If another machine is using it too, the two would replace each
 	// other's key at every claim.
@@ -131,10 +125,9 @@ func (g *Ring) Claim(ctx context.Context, scores int) (key Order, retired []Orde
 	if g.current.Seed != old.Seed {
 		retired = append(retired, g.next)
 		g.next = Order{}
-		g.claimed = 0
+		g.counter.Rand = g.keyring.env.Rand
 	}
 
-	g.claimed += scores
 	g.keyring.Retain(g.current)
 	return g.current, append(retired, old), nil
 }
@@ -150,30 +143,41 @@ func (g *Ring) derive(o Order, root *Keys, nonce []byte) Order {
 }
 
 // PrepareNext generates and uploads the ring's first key, or the successor of one that is half
-// used. Claims continue meanwhile.
+// used. It also uploads a key that the ring continues from the store. Claims continue meanwhile.
 func (g *Ring) PrepareNext(ctx context.Context, upload func(*Keys) error) error {
 	g.preparing.Lock()
 	defer g.preparing.Unlock()
 
 	g.mu.Lock()
-	current := g.current
-	due := !g.next.Renewed() && (g.claimed == 0 || 2*g.claimed >= g.counter.Limit)
+	current, record := g.current, g.counter.Current()
+	due := !g.next.Renewed() && (record.Nonce == nil || 2*record.Scores >= g.counter.Limit)
 	g.mu.Unlock()
-	if !due || current.Need.IsEmpty() {
+
+	continues := record.Nonce != nil && !current.Renewed()
+	if !due && !continues || current.Need.IsEmpty() {
 		return nil
 	}
 
 	r := g.keyring
-	root, err := r.Load(ctx, Order{Name: current.Name, Params: current.Params})
+	root, err := r.Load(ctx, g.root)
 	if err != nil {
 		return err
 	}
+
+	if continues {
+		if err := g.adopt(ctx, g.derive(current, root, record.Nonce), upload); err != nil || !due {
+			return err
+		}
+	}
+
 	nonce := make([]byte, keycount.NonceBytes)
 	if _, err := io.ReadFull(r.env.Rand, nonce); err != nil {
 		return fmt.Errorf("generate a key nonce: %w", err)
 	}
 
+	// The key may never be used, so its set stays out of the store.
 	next := g.derive(current, root, nonce)
+	next.Transient = true
 	keys, err := r.loadTransient(ctx, next)
 	if err == nil {
 		r.MarkTemporary(keys.Digest)
@@ -189,6 +193,24 @@ func (g *Ring) PrepareNext(ctx context.Context, upload func(*Keys) error) error 
 	g.next = next
 	g.counter.Rand = io.MultiReader(bytes.NewReader(nonce), r.env.Rand)
 	return nil
+}
+
+// adopt uploads the stored count's key, and makes it the current one unless a claim has come first.
+// It takes over the caller's reference.
+func (g *Ring) adopt(ctx context.Context, key Order, upload func(*Keys) error) error {
+	keys, err := g.keyring.Load(ctx, key)
+	if err == nil {
+		err = upload(keys)
+	}
+
+	g.mu.Lock()
+	if !g.current.Renewed() {
+		g.current, key = key, Order{}
+	}
+	g.mu.Unlock()
+
+	g.keyring.Release(ctx, key)
+	return err
 }
 
 // Close releases the keys of a ring from [Keyring.NewRing]. No other call may be in progress.

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // parameterSets returns the sets from which the build chooses, smallest first. A Program that needs
@@ -80,7 +81,8 @@ func (c *candidate) price(d *description, params string) (*trial, error) {
 	return t, nil
 }
 
-// judge finds the error that encryption adds. For a public Brain it is what a proof guarantees.
+// judge finds the error that encryption adds. For a public Brain it is what a proof guarantees,
+// after clients have rounded to that bound.
 //
 // The trial promises no tolerance, so the compiler sets no limit on the factors of products, and
 // the bound holds for every request within the ranges.
@@ -102,7 +104,7 @@ func (t *trial) judge(sealed bool) error {
 	t.toleranceBits = toleranceBitsMax
 	for _, o := range t.Outputs {
 		noise := noiseOf(guarantee, o.Name)
-		t.encryption = append(t.encryption, noise.Proven*o.Unit)
+		t.encryption = append(t.encryption, stated.RoundingGrowth*noise.Proven*o.Unit)
 		t.toleranceBits = min(t.toleranceBits, noise.ProvenBits+bits.Len(uint(o.Bound))-1)
 	}
 	return nil

@@ -41,7 +41,7 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 		c.programs[p.Args] = &plainProgram{
 			Compiled: fhe.Compiled{FactorMax: v.Compiled.FactorMax, Relaxed: v.Compiled.Relaxed},
 			module:   module, twin: twin, bounds: bounds, recipe: knownRecipe(c.file),
-			honest: c.honestErrors(v.Noise),
+			honest: c.honestErrors(v.Args, v.Noise),
 		}
 		if c.options.OnPlan != nil {
 			c.options.OnPlan(c.summary(v))

@@ -21,9 +21,9 @@ const honestDeviations = 6
 
 // honestErrors returns how far each decrypted output can be from the plain one if the nodes are
 // honest. A proof allows much more, but a row that only a cheating node could spoil is sound.
-func (c *checker) honestErrors(noise fhe.Noise) map[string]float64 {
+func (c *checker) honestErrors(args abi.Args, noise fhe.Noise) map[string]float64 {
 	m := c.report.manifest
-	errs := c.statedErrors(noise)
+	errs := c.statedErrors(args, noise)
 
 	if m.IsSealed() {
 		// The declared error of the model is the same with and without encryption.
@@ -36,7 +36,8 @@ func (c *checker) honestErrors(noise fhe.Noise) map[string]float64 {
 	}
 
 	for _, o := range noise.Outputs {
-		errs[o.Name] = min(errs[o.Name], math.Ldexp(honestDeviations, -o.HonestBits))
+		rounding := errs[o.Name] / stated.RoundingGrowth / 2
+		errs[o.Name] = min(errs[o.Name], math.Ldexp(honestDeviations, -o.HonestBits)+rounding)
 	}
 	return errs
 }

@@ -15,13 +15,13 @@ import (
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
-// statedErrors returns the largest error of each output: that of any Plan of a sealed Brain, or the
-// proven one of a public Brain with the given noise. It returns nil for invalid faces, which the
-// check of the Plans refuses.
-func (c *checker) statedErrors(noise fhe.Noise) map[string]float64 {
+// statedErrors returns the largest error of each output: that of any Plan of a sealed Brain, or that
+// of a public Brain's rounded scores with the given noise. It returns nil for invalid faces, which
+// the check of the Plans refuses.
+func (c *checker) statedErrors(args abi.Args, noise fhe.Noise) map[string]float64 {
 	m := c.report.manifest
 	if !m.IsSealed() {
-		return stated.Encryption(m, noise)
+		return stated.Rounded(stated.GridsOf(m, m.OutputsFor(args), noise).Steps())
 	}
 
 	var analysis about.Analysis
@@ -41,14 +41,14 @@ func (c *checker) statedErrors(noise fhe.Noise) map[string]float64 {
 // Plan is admitted omits some errors, such as the loss that its manifest allows.
 func (c *checker) clientErrors(v *registry.Variant) (map[string]float64, error) {
 	if m := c.report.manifest; m.IsSealed() || m.Bootstraps() {
-		return c.statedErrors(v.Noise), nil
+		return c.statedErrors(v.Args, v.Noise), nil
 	}
 
 	noise, err := v.Compiled.Guarantee()
 	if err != nil {
 		return nil, err
 	}
-	return c.statedErrors(noise), nil
+	return c.statedErrors(v.Args, noise), nil
 }
 
 // unboundedWarning reports answers for which a client would state no error.
