@@ -90,7 +90,8 @@ type series struct {
 	phase abi.Phase
 	count int
 	// extra counts further runs, which find the precision of the answers. Each adds its calibrated
-	// time to the budget, but no room.
+	// time to the budget, but no room, which would multiply the time of a table. Its gas does have
+	// room, so that a costly answer keeps its precision; a module that spends it may overrun.
 	extra int
 	// errorRuns counts the error runs that do the same.
 	errorRuns int

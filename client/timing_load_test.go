@@ -3,6 +3,7 @@ package client_test
 import (
 	"encoding/json"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -92,14 +93,21 @@ func TestRefusalIgnoresLoad(t *testing.T) {
 func TestOverrunIsPadded(t *testing.T) {
 	const decay = 32
 	node := spinning(t, 2_700_000) // 3.4 ms
-	opts := client.OpenOptions{GuestTime: 10 * time.Millisecond, Attest: client.AttestNone}
+	opts := client.OpenOptions{GuestTime: 10 * time.Millisecond}
 	var u *user
 	var usual, budget time.Duration
 	for _, slowdown := range []int64{7, 10} {
 		u = newUser(t, node.URL)
 		brain := openAt(t, u, 1, opts)
+		began := u.ticks.reach(0)
+		u.wire.before = func(procedure string) {
+			if path.Base(procedure) == "SubmitTask" {
+				budget = u.ticks.reach(0) - began
+			}
+		}
 		usual = cpuTime(t, u, brain, "four")
-		budget = usual / 2 // half is for encode, half for decode
+		u.wire.before = nil
+
 		u.ticks.slowdown.Store(slowdown)
 		if got := cpuTime(t, u, brain, "fives"); (got - usual - 3*budget).Abs() > time.Microsecond {
 			t.Fatalf("slowdown %d: a question takes %v, and usually %v", slowdown, got, usual)

@@ -1,11 +1,13 @@
 package client_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -110,18 +112,20 @@ func TestNodeSeesNothingOfAGuest(t *testing.T) {
 // TestNodeSeesNothingOfAGuestAmongMany: the same holds for requests that share a task, whose runs
 // share a budget. A module that uses it up for some of them has none for the others.
 func TestNodeSeesNothingOfAGuestAmongMany(t *testing.T) {
+	const two, three = "four fives four fives four", "four fives fives fives four"
 	node := startNode(t)
 	large := then(put(atX, 0, atNumbers+8*7, 1), opDrop)
 	for i, c := range []struct {
 		name           string
 		encode, decode []byte
+		texts          string
 		answers        int
 	}{
-		{"encode-is-slow", ifFive(slow(300_000)), nil, 5},
-		{"encode-never-ends", ifFive([]byte(opLoopForever)), nil, 1},
-		{"encode-traps", ifFive([]byte(opUnreachable)), nil, 2},
-		{"decode-never-ends", ifFive(large), ifLarge([]byte(opLoopForever)), 1},
-		{"decode-traps", ifFive(large), ifLarge([]byte(opUnreachable)), 2},
+		{"encode-is-slow", ifFive(slow(300_000)), nil, three, 5},
+		{"encode-never-ends", ifFive([]byte(opLoopForever)), nil, three, 1},
+		{"encode-traps", ifFive([]byte(opUnreachable)), nil, three, 2},
+		{"decode-never-ends", ifFive(large), ifLarge([]byte(opLoopForever)), two, 3},
+		{"decode-traps", ifFive(large), ifLarge([]byte(opUnreachable)), three, 2},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := hosttest.SquareManifest(c.name)
@@ -132,7 +136,7 @@ func TestNodeSeesNothingOfAGuestAmongMany(t *testing.T) {
 			if answers != 5 {
 				t.Errorf("%d of 5 were answered", answers)
 			}
-			got, answers := seenOfMany(t, node.URL, c.name, "four", "fives", "fives", "fives", "four")
+			got, answers := seenOfMany(t, node.URL, c.name, strings.Fields(c.texts)...)
 			if answers != c.answers {
 				t.Errorf("%d were answered, not %d", answers, c.answers)
 			}
@@ -143,6 +147,43 @@ func TestNodeSeesNothingOfAGuestAmongMany(t *testing.T) {
 	}
 }
 
+// TestSpareGasShowsOnlyAMultiple: the runs that find the precision bring spare gas, but no spare
+// time. Endless runs of decode can spend it and overrun, which costs no other request its answer.
+func TestSpareGasShowsOnlyAMultiple(t *testing.T) {
+	node := startNode(t)
+	m := hosttest.SquareManifest("endless")
+	large := then(put(atX, 0, atNumbers+8*7, 1), opDrop)
+	square := w.Cat(inputX(), inputX(), w.Call(callMul))
+	node.Install(1, guestWith(t, m, ifFive(large), square, ifLarge([]byte(opLoopForever))))
+
+	// decodeTime is the time from the submission to the end of the call.
+	decodeTime := func(texts string, answers int) time.Duration {
+		u := newUser(t, node.URL)
+		var submitted time.Duration
+		u.wire.before = func(procedure string) {
+			if path.Base(procedure) == "SubmitTask" {
+				submitted = u.ticks.reach(0)
+			}
+		}
+
+		got, err := u.open(t, m.Name).AskMany(t.Context(), bytes.Fields([]byte(texts)))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		answered := slices.DeleteFunc(got.List, func(r client.Reply) bool { return r.Err != nil })
+		if len(answered) != answers {
+			t.Errorf("%s: %d were answered, not %d", texts, len(answered), answers)
+		}
+		return u.ticks.reach(0) - submitted
+	}
+
+	usual := decodeTime("four four four four four", 5)
+	if got := decodeTime("four fives fives fives four", 2); got != 2*usual {
+		t.Errorf("decode takes %v, and usually %v", got, usual)
+	}
+}
+
 // seenOfMany is seen for texts that share a task; it returns how many of them were answered.
 func seenOfMany(t *testing.T, url, name string, texts ...string) (calls []string, answers int) {
 	t.Helper()
@@ -150,8 +191,7 @@ func seenOfMany(t *testing.T, url, name string, texts ...string) (calls []string
 	for i, text := range texts {
 		requests[i] = []byte(text)
 	}
-	// A check adds runs of decode, and with their gas a guest that never ends overruns its padding.
-	calls, err := seenWhile(t, url, name, client.AttestNone, func(brain *client.Brain) error {
+	calls, err := seenWhile(t, url, name, func(brain *client.Brain) error {
 		got, err := brain.AskMany(t.Context(), requests)
 		if err != nil {
 			return err
@@ -173,7 +213,7 @@ func seenOfMany(t *testing.T, url, name string, texts ...string) (calls []string
 // time, then their lengths, and how the first question ended.
 func seen(t *testing.T, url, name, text string) (calls []string, err error) {
 	t.Helper()
-	return seenWhile(t, url, name, client.AttestDefault, func(brain *client.Brain) error {
+	return seenWhile(t, url, name, func(brain *client.Brain) error {
 		_, err := brain.Ask(t.Context(), []byte(text))
 		return err
 	})
@@ -181,14 +221,14 @@ func seen(t *testing.T, url, name, text string) (calls []string, err error) {
 
 // seenWhile does so for whatever is asked first.
 func seenWhile(
-	t *testing.T, url, name string, mode client.AttestMode, ask func(*client.Brain) error,
+	t *testing.T, url, name string, ask func(*client.Brain) error,
 ) (calls []string, err error) {
 	t.Helper()
 	// On a busy machine a task can be done before SubmitTask returns, and is then not watched. That
 	// depends on the node alone, so such a run is repeated.
 	for range 5 {
 		u, counts := newUser(t, url), make(map[string]int)
-		brain := openWith(t, u, name, client.OpenOptions{Attest: mode})
+		brain := u.open(t, name)
 		opened := len(u.wire.bodies)
 		calls = nil
 		u.wire.before = func(procedure string) {
