@@ -98,16 +98,23 @@ func (c *Client) uploadModel(ctx context.Context, m *abi.Model, model io.Reader)
 	return nil
 }
 
-// Activate makes a registered version the one that new tasks run. It withdraws the version that was
-// active, which stops the clients that pinned it; see [Client.ActivateKeepingPrevious].
+// Activate makes a registered version the one that new tasks run, and withdraws the version that
+// was active. If the cluster still has a task of that version, it changes nothing and returns
+// [ErrVersionInUse]: choose [Client.ActivateKeepingPrevious] or
+// [Client.ActivateWithdrawingPrevious].
 func (c *Client) Activate(ctx context.Context, number abi.BrainID, module abi.Digest) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	brain, err := c.listedBrain(ctx, number)
+	if err != nil {
 		return err
 	}
-	_, err := c.brains.ActivateModule(ctx, &cerberusv1.ActivateModuleRequest{
-		Brain: uint32(number), ModuleDigest: module[:],
-	})
-	return base.WrapRPC("activate module", err)
+
+	// The node's refusal of an unknown module is the better error.
+	if versionOf(brain, module[:]) != nil {
+		if err := c.checkReplacement(ctx, brain, module); err != nil {
+			return err
+		}
+	}
+	return c.ActivateWithdrawingPrevious(ctx, number, module)
 }
 
 // Retire takes all versions of a Brain out of service.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -25,6 +26,86 @@ func (c *Client) ActivateKeepingPrevious(
 		Brain: uint32(number), ModuleDigest: module[:], KeepPrevious: true,
 	})
 	return base.WrapRPC("activate module", err)
+}
+
+// ActivateWithdrawingPrevious is like [Client.Activate], but also withdraws a version that has
+// recent tasks. That stops the clients that pinned it.
+func (c *Client) ActivateWithdrawingPrevious(
+	ctx context.Context, number abi.BrainID, module abi.Digest,
+) error {
+	if _, err := c.connect(ctx, false); err != nil {
+		return err
+	}
+	_, err := c.brains.ActivateModule(ctx, &cerberusv1.ActivateModuleRequest{
+		Brain: uint32(number), ModuleDigest: module[:],
+	})
+	return base.WrapRPC("activate module", err)
+}
+
+// CheckUpdate returns the [ErrVersionInUse] with which [Client.Activate] would refuse a module
+// after its registration. It changes nothing.
+func (c *Client) CheckUpdate(ctx context.Context, number abi.BrainID, module []byte) error {
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+
+	brain, err := c.listedBrain(ctx, number)
+	if err != nil {
+		return err
+	}
+
+	if m.IsSealed() || m.Name != brain.GetName() {
+		return nil // It would replace nothing.
+	}
+	return c.checkReplacement(ctx, brain, abi.SumDigest(module))
+}
+
+// checkReplacement refuses to put another module in place of an active version with recent tasks.
+func (c *Client) checkReplacement(
+	ctx context.Context, brain *cerberusv1.Brain, module abi.Digest,
+) error {
+	active := versionOf(brain, brain.GetActiveModule())
+	if active.GetLastTaskMs() == 0 || bytes.Equal(active.GetModuleDigest(), module[:]) {
+		return nil
+	}
+
+	conn, err := c.connect(ctx, false)
+	if err != nil {
+		return err
+	}
+
+	keep := "pass --keep-previous"
+	if conn.status.GetLevel() < level.KeptVersions {
+		keep = "upgrade all nodes, run `cerberus cluster upgrade` and " + keep
+	}
+
+	last := time.UnixMilli(active.GetLastTaskMs()).UTC().Format(time.RFC3339)
+	return fmt.Errorf("%w: version %s of %s %w, the last at %s. To go on offering it to the clients "+
+		"that pinned it, %s; to stop them, pass --withdraw-previous", ErrRefused,
+		base.Clean(active.GetVersion()), base.Clean(brain.GetName()), ErrVersionInUse, last, keep)
+}
+
+// listedBrain returns the Brain in a slot, or nil. Unlike GetBrain, the list has the last task of
+// the active version.
+func (c *Client) listedBrain(ctx context.Context, number abi.BrainID) (*cerberusv1.Brain, error) {
+	brains, err := c.Brains(ctx)
+	for _, b := range brains {
+		if b.GetNumber() == uint32(number) {
+			return b, nil
+		}
+	}
+	return nil, err
+}
+
+// versionOf returns the version of a Brain that has a digest, or nil.
+func versionOf(brain *cerberusv1.Brain, digest []byte) *cerberusv1.ModuleVersion {
+	for _, v := range brain.GetVersions() {
+		if bytes.Equal(v.GetModuleDigest(), digest) {
+			return v
+		}
+	}
+	return nil
 }
 
 // RetireVersion takes one version of a Brain out of service; its running tasks finish first.

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"bufio"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -133,7 +136,7 @@ func TestKeptVersion(t *testing.T) {
 
 	// The advice of the warning brings a withdrawn version back.
 	r.do("brains mood --accept-new")
-	warning := r.tells(exitOK, "brain register ./1.0.0.wasm --activate",
+	warning := r.tells(exitOK, "brain register ./1.0.0.wasm --activate --withdraw-previous",
 		"warning: version 2.0.0 .* is withdrawn")
 	r.follow(warning, "To undo", "./2.0.0.wasm")
 	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
@@ -148,6 +151,72 @@ func TestKeptVersion(t *testing.T) {
 	r.follow(warning, "To undo", "./1.0.0.wasm")
 	r.follow(warning, "To undo", "./2.0.0.wasm")
 	r.do("brain list", "1.0.0 +kept", "2.0.0 +active")
+}
+
+// No route replaces a version with recent tasks until the author has chosen what becomes of it.
+func TestReleaseNeedsAChoice(t *testing.T) {
+	t.Parallel()
+	brains(t)
+	r := &restoreRig{newPatient(t, hosttest.Start(t, time.Now, nil)), t.TempDir()}
+	first, second := r.buildMood("1.0.0"), r.buildMood("2.0.0")
+
+	// Without tasks, there is nobody to stop.
+	r.do("brain register ./2.0.0.wasm --activate")
+	r.tells(exitOK, "brain register ./1.0.0.wasm --activate", "2.0.0 .* is withdrawn")
+	score := r.serveMood()
+	score("cheerful")
+	r.do("brain list --json", "last_task")
+
+	const choose = "1.0.0 of mood has recent tasks.*--keep-previous.*--withdraw-previous"
+	r.tells(exitRefused, "brain register ./2.0.0.wasm --activate", choose)
+	r.pipeRegister("2.0.0.wasm", "", choose)
+	if list := r.must("brain", "list", "--json"); strings.Contains(list, second) {
+		t.Errorf("a refused release was registered:\n%s", list)
+	}
+
+	// The same version stops nobody, and another mistake keeps its own error.
+	r.tells(exitOK, "brain register ./1.0.0.wasm --activate", "^$")
+	r.tells(exitRefused, "brain activate mood@"+abi.Digest{1}.String(), "has no version")
+	r.tells(exitRefused, "brain register "+brains(t).exam.ModulePath+" --brain 1 --activate",
+		"needs a free slot")
+
+	r.do("brain register ./2.0.0.wasm")
+	r.tells(exitRefused, "brain activate mood@2.0.0", choose)
+	r.tells(exitUsage, "brain activate mood@2.0.0 --keep-previous --withdraw-previous", "not both")
+	r.pipeRegister("2.0.0.wasm", `,"keep_previous":true,"withdraw_previous":true`, "not both")
+	score("cheerful")
+
+	r.pipeRegister("2.0.0.wasm", `,"keep_previous":true`, `"active":true`)
+	score("cheerful")
+
+	// The tasks of a kept version do not count for the active one.
+	r.tells(exitOK, "brain activate "+first, "2.0.0 .* is withdrawn")
+	r.pipeRegister("2.0.0.wasm", `,"withdraw_previous":true`, `"active":true`)
+	score("which its author does not offer")
+}
+
+// pipeRegister makes the call "register" with further fields, and expects a pattern in the reply.
+func (r *restoreRig) pipeRegister(file, fields, pattern string) {
+	r.t.Helper()
+	cmd := exec.CommandContext(r.t.Context(), "cerberus", "pipe", "--home", r.home, "--node",
+		r.nodes[0].URL)
+	cmd.Dir = r.dir
+
+	in, inErr := cmd.StdinPipe()
+	out, outErr := cmd.StdoutPipe()
+	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
+		r.t.Fatal(err)
+	}
+	defer func() {
+		_ = in.Close() // That ends the process.
+		_ = cmd.Wait()
+	}()
+
+	_, writeErr := fmt.Fprintf(in, `{"id":1,"do":"register","file":%q%s}`+"\n", file, fields)
+	reply, readErr := bufio.NewReader(out).ReadString('\n')
+	if !regexp.MustCompile(pattern).MatchString(reply) {
+		r.t.Fatalf("want %q, got %s (%v)", pattern, reply, errors.Join(writeErr, readErr))
+	}
 }
 
 // A kept version answers after a start from a snapshot. In a cluster that is made from a backup,

@@ -242,7 +242,7 @@ func TestCommandsTakeNamesAndDirectories(t *testing.T) {
 	w.run(exitOK, "ask stone age=60 --attest=none", "score -0.150")
 	w.edit("stone/manifest.json", `"1.0.0"`, `"1.1.0"`)
 	third := register("stone")
-	w.run(exitOK, "brain activate stone@1.1.0")
+	w.run(exitOK, "brain activate stone@1.1.0 --withdraw-previous")
 	w.run(exitOK, "brain inspect stone", "1.1.0 active")
 	w.run(exitOK, "brain activate "+third.Module[:20])
 

@@ -110,7 +110,8 @@ func TestMCP(t *testing.T) {
 	if err != nil || os.WriteFile(changed, append(old, customSection...), 0o600) != nil {
 		t.Fatal("cannot write the changed module: ", err)
 	}
-	cerberus(user, "brain", "register", changed, "--brain", number, "--activate")
+	cerberus(user, "brain", "register", changed, "--brain", number, "--activate",
+		"--withdraw-previous")
 	cerberus(user, "account", "allow", address, "--monthly", "1")
 	ask("the old module", "module_mismatch")
 	module = call("describe", map[string]any{"name": "mood"}).Module

@@ -230,12 +230,20 @@ func (b *Brains) SetBrainQuorum(
 }
 
 // ListBrains implements api.Brains. The list leaves out Plans, which GetBrain tells: a
-// thousand Brains with all of theirs would not fit into a message.
+// thousand Brains with all of theirs would not fit into a message. Only this list has the last
+// task of an active version, because the search is too long to precede every question.
 func (b *Brains) ListBrains(ctx context.Context) (*cerberusv1.ListBrainsResponse, error) {
 	out := &cerberusv1.ListBrainsResponse{}
 	err := b.read(ctx, func(v *state.View) error {
+		lastTasksMS := v.LastActiveTasksMS()
 		for _, brain := range v.Brains() {
-			out.Brains = append(out.Brains, protoBrain(v, &brain, false))
+			listed := protoBrain(v, &brain, false)
+			for _, version := range listed.GetVersions() {
+				if version.GetState() == cerberusv1.ModuleState_MODULE_STATE_ACTIVE {
+					version.LastTaskMs = lastTasksMS[brain.ID]
+				}
+			}
+			out.Brains = append(out.Brains, listed)
 		}
 		for _, id := range v.EmptySlots() {
 			out.Empty = append(out.Empty, &cerberusv1.Brain{

@@ -114,7 +114,7 @@ export function camelCase(name: string): string {
 /** Replaces the program's flags in a message by the client's options, except in quoted commands. */
 export function nameOptions(text: string): string {
   const flags =
-    /`[^`]*`|--(budget|max-price|payer|attest|outsource|allow-development-setup|accept-new|one-node|author|signer|identity|decimal|region|node(?=\)))/g
+    /`[^`]*`|--(budget|max-price|payer|attest|outsource|allow-development-setup|accept-new|one-node|author|signer|identity|decimal|region|keep-previous|withdraw-previous|node(?=\)))/g
   return text
     .replace(/--column "([^"=]*)=((?:\\.|[^"\\])*)"/g, 'the option columns: { "$1": "$2" }')
     .replace(/--column (\S+)=COLUMN/g, 'the option columns: { "$1": "COLUMN" }')

@@ -130,6 +130,10 @@ export interface RegisterOptions extends CallOptions {
   model?: string | undefined
   /** The Brain number; by default the one with the module's name, or else the first free one. */
   brain?: number | undefined
+  /** Goes on offering the active version to the clients that pinned it. */
+  keepPrevious?: boolean | undefined
+  /** Stops those clients. If that version has recent tasks, one of the two options is needed. */
+  withdrawPrevious?: boolean | undefined
 }
 
 /** Options of `LocalNode.start`. */

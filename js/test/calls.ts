@@ -211,7 +211,8 @@ test('a changed Brain is refused until it is accepted', slowOnly, async () => {
   // The author has another home, with the admin's key but without the pins.
   cpSync(join(home, 'identity.key'), 'author/identity.key')
   await using author = await (await localNode).client({ home: 'author' })
-  await author.register('next/petal.wasm')
+  await assert.rejects(author.register('next/petal.wasm'), /recent tasks.*option withdrawPrevious/)
+  await author.register('next/petal.wasm', { withdrawPrevious: true })
 
   const error = await failure(client.rows('petal', [row]), RefusedError, 'brain_changed')
   assert.equal(error.values.old, module)

@@ -375,16 +375,28 @@ class Client(CertificateCalls):
         return ChatStream(self, call)
 
     def register(
-        self, module: StrPath, *, model: StrPath | None = None, brain: int | None = None
+        self,
+        module: StrPath,
+        *,
+        model: StrPath | None = None,
+        brain: int | None = None,
+        keep_previous: bool = False,
+        withdraw_previous: bool = False,
     ) -> Registration:
         """Upload the module that `export` returned, and activate it. This needs the author role.
 
         model is the file of weights, by default the one beside the module. brain is its number, by
         default that of the Brain with the same name, or else the first free one.
+
+        If the active version has recent tasks, this raises `RefusedError` unless you choose:
+        keep_previous goes on offering it to the clients that pinned it, and withdraw_previous
+        stops them.
         """
         file = str(path("module", module, "; pass the result of export(model, X, y, name)"))
         weights = None if model is None else str(path("model", model))
-        return Registration._read(self._call("register", file=file, model=weights, brain=brain))
+        choice = {"keep_previous": keep_previous, "withdraw_previous": withdraw_previous}
+        result = self._call("register", file=file, model=weights, brain=brain, **choice)
+        return Registration._read(result)
 
     def publish_seal(
         self,

@@ -116,8 +116,9 @@ def row_error(cause: CerberusError, position: int, index: Sequence[Hashable]) ->
 def with_options(text: str) -> str:
     """Replace the program's flags with the options of Client, except in quoted commands."""
     flags = "budget|max-price|payer|attest|accept-new|allow-development-setup|node|home|key|wait"
-    flags += "|one-node|outsource|author|signer|identity"
+    flags += "|one-node|outsource|author|signer|identity|keep-previous|withdraw-previous"
     text = re.sub(r"--garbled=(always|never)", r'garbled="\1"', text)
+    text = re.sub(r"pass --(keep|withdraw)-previous", r"pass \1_previous=True", text)
     return re.sub(
         rf"`[^`]*`|--({flags})(?![\w-])=?",
         lambda match: match[1].replace("-", "_") + "=" if match[1] else match[0],

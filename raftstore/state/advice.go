@@ -83,7 +83,7 @@ func advice(message string) string {
 		{causeLicenceUsed, "Try again then, or choose another number."},
 		{causeKeptLimit, "Retire one with `cerberus brain retire NAME@VERSION`; " +
 			"`cerberus brain list` shows their last tasks."},
-		{causeKeptLanguage, "Leave out --keep-previous."},
+		{causeKeptLanguage, "Pass --withdraw-previous instead of --keep-previous."},
 		{causeNoOtherActive, "Activate another version first, or retire the whole Brain with " +
 			"`cerberus brain retire NAME`."},
 		{causePoolTerms, "An admin can choose them; see `cerberus network --help`."},

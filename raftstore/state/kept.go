@@ -102,3 +102,28 @@ func (v *View) LastTaskMS(brain abi.BrainID, module abi.Digest) int64 {
 	}
 	return 0
 }
+
+// LastActiveTasksMS returns when the newest task of each Brain's active version was submitted. It
+// searches all tasks that have not been pruned, so that a busy Brain cannot hide another's use.
+func (v *View) LastActiveTasksMS() map[abi.BrainID]int64 {
+	wanted := make(map[versionKey]bool)
+	for id, brain := range v.s.brains {
+		if active, ok := brain.Active(); ok {
+			wanted[versionKey{id, active.Module}] = true
+		}
+	}
+
+	last := make(map[abi.BrainID]int64)
+	for _, r := range slices.Backward(v.s.order) {
+		if len(wanted) == 0 {
+			break
+		}
+
+		t := v.s.tasks[r.id]
+		if key := (versionKey{t.Brain, t.Module}); wanted[key] {
+			last[t.Brain] = t.SubmittedMS
+			delete(wanted, key)
+		}
+	}
+	return last
+}

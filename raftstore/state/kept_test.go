@@ -44,6 +44,28 @@ func TestKeptVersionsInTheView(t *testing.T) {
 	}
 }
 
+func TestBusyBrainHidesNoActiveTask(t *testing.T) {
+	s := goldenStateOf(t, keptScript)
+	if last := s.View().LastActiveTasksMS(); len(last) != 0 {
+		t.Errorf("a kept version's task counts for the active one: %v", last)
+	}
+
+	for i := range timesLooked + 2 {
+		task := &Task{Brain: 2, Module: abi.SumDigest([]byte("m3")), SubmittedMS: int64(3000 + i)}
+		if i < 2 {
+			task.Brain = 1
+		}
+
+		id := abi.TaskID{1, byte(i), byte(i >> 8)}
+		s.tasks[id] = task
+		s.order = append(s.order, taskRef{id: id})
+	}
+
+	if last := s.View().LastActiveTasksMS()[1]; last != 3001 {
+		t.Errorf("the last task is at %d, want 3001", last)
+	}
+}
+
 func TestKeptVersionsAreChecked(t *testing.T) {
 	for name, spoil := range map[string]func(*State, *Brain){
 		"level 7":           func(s *State, _ *Brain) { s.level = 7 },

@@ -225,7 +225,8 @@ class ClientTest(unittest.IsolatedAsyncioTestCase):
             module = shipped.with_suffix(".wasm").read_bytes() + custom_section
             (self.home / "new.wasm").write_bytes(module)
             (self.home / "new.model").write_bytes(shipped.with_suffix(".model").read_bytes())
-            self.shell(f"cerberus brain register new.wasm --brain {self.slot} --activate --quiet")
+            flags = f"--brain {self.slot} --activate --withdraw-previous --quiet"
+            self.shell(f"cerberus brain register new.wasm {flags}")
 
             request = {"text": "a dull film"}
             reply = await call(client, "ask", name="sentiment", module=old, request=request)

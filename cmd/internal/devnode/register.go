@@ -80,7 +80,7 @@ func register(ctx context.Context, c *client.Client, b placement) error {
 	if err != nil {
 		return err
 	}
-	return retryBusy(func() error { return c.Activate(ctx, b.Number, b.Module) })
+	return retryBusy(func() error { return c.ActivateWithdrawingPrevious(ctx, b.Number, b.Module) })
 }
 
 // retryBusy repeats a call, and so signs it again, while the node lacks the time for it. The node

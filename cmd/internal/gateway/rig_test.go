@@ -192,7 +192,7 @@ func (r *rig) install(brain abi.BrainID, module, model []byte) {
 	r.tb.Helper()
 	_, err := r.admin.Register(r.tb.Context(), brain, module, model)
 	r.check(err)
-	r.check(r.admin.Activate(r.tb.Context(), brain, abi.SumDigest(module)))
+	r.check(r.admin.ActivateWithdrawingPrevious(r.tb.Context(), brain, abi.SumDigest(module)))
 }
 
 func (r *rig) amount(text string) typed.Amount {

@@ -11,14 +11,41 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/level"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
+// Previous is the author's choice for the version that an activation replaces. With the zero value,
+// that version is withdrawn only if it has no recent tasks.
+type Previous struct{ Keep, Withdraw bool }
+
+// Validate refuses a contradictory choice.
+func (p Previous) Validate() error {
+	if p.Keep && p.Withdraw {
+		return usage.Errorf("pass either --keep-previous or --withdraw-previous, not both")
+	}
+	return nil
+}
+
+// Chosen reports whether the author has made a choice.
+func (p Previous) Chosen() bool { return p.Keep || p.Withdraw }
+
+// CheckUpdate refuses a module that [Activate] would refuse for lack of a choice, so that it is not
+// uploaded and registered first.
+func CheckUpdate(
+	ctx context.Context, c *client.Client, id abi.BrainID, module []byte, choice Previous,
+) error {
+	if choice.Chosen() {
+		return nil
+	}
+	return c.CheckUpdate(ctx, id, module)
+}
+
 // Activate makes a registered version the active one, and keeps or withdraws the previous one. It
 // returns a notice of what became of that version, which is empty if there was none.
 func Activate(
-	ctx context.Context, c *client.Client, id abi.BrainID, module abi.Digest, keepPrevious bool,
+	ctx context.Context, c *client.Client, id abi.BrainID, module abi.Digest, choice Previous,
 ) (notice string, err error) {
 	status, err := c.Connect(ctx, false)
 	if err != nil {
@@ -29,9 +56,12 @@ func Activate(
 		return "", err
 	}
 
-	if keepPrevious {
+	switch {
+	case choice.Keep:
 		err = adviseRetirement(c.ActivateKeepingPrevious(ctx, id, module), brain)
-	} else {
+	case choice.Withdraw:
+		err = c.ActivateWithdrawingPrevious(ctx, id, module)
+	default:
 		err = c.Activate(ctx, id, module)
 	}
 
@@ -41,7 +71,7 @@ func Activate(
 	}
 
 	previous := active[0]
-	if keepPrevious {
+	if choice.Keep {
 		return fmt.Sprintf("%s stays available to the clients that pinned it, until `%s`",
 			versionText(previous), retireCommand(brain, previous)), nil
 	}

@@ -20,8 +20,12 @@ type Installation struct {
 // Install registers and activates a module, and accepts it in place of an earlier version. It finds
 // the module as [OpenOrShipped] does, and the slot as [slotFor] does.
 func Install(
-	ctx context.Context, c *client.Client, file, modelFile string, slot int,
+	ctx context.Context, c *client.Client, file, modelFile string, slot int, choice Previous,
 ) (*Installation, error) {
+	if err := choice.Validate(); err != nil {
+		return nil, err
+	}
+
 	module, model, err := OpenOrShipped(file, modelFile)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
@@ -38,12 +42,16 @@ func Install(
 		return nil, err
 	}
 
+	if err := CheckUpdate(ctx, c, id, module, choice); err != nil {
+		return nil, err
+	}
+
 	version, err := c.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) && slot == 0 {
 		// Another process may have taken the slot meanwhile. The retry must open the model again,
 		// because the upload may have read from it.
 		if next, _ := slotFor(ctx, c, manifest.Name, 0); next > id {
-			return Install(ctx, c, file, modelFile, slot)
+			return Install(ctx, c, file, modelFile, slot, choice)
 		}
 	}
 	if err != nil {
@@ -51,7 +59,7 @@ func Install(
 	}
 
 	digest := abi.SumDigest(module)
-	if err := c.Activate(ctx, id, digest); err != nil {
+	if _, err := Activate(ctx, c, id, digest, choice); err != nil {
 		return nil, err
 	}
 	if err := c.AcceptModule(ctx, manifest.Name, digest); err != nil {

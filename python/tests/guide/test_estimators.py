@@ -61,13 +61,16 @@ class EstimatorTest(Case):
         self.enterContext(warnings.catch_warnings())
         warnings.filterwarnings("ignore", ".* rows have notices")
 
-    def deploy(self, name, trained, X, y, **options):
+    def deploy(self, name, trained, X, y, replace=False, **options):
         """Fit a model, and return its Brain."""
         trained.fit(X, y)
         with contextlib.redirect_stdout(io.StringIO()) as report:
             module = cerberus.export(trained, X, y, name, out=self.directory)
         self.assertIn(f"next:  client.register({str(module)!r})\n", report.getvalue())
-        self.assertEqual(shared_client().register(module).name, name)
+        if replace:
+            with self.assertRaisesRegex(cerberus.RefusedError, "pass withdraw_previous=True"):
+                shared_client().register(module)
+        self.assertEqual(shared_client().register(module, withdraw_previous=replace).name, name)
         return shared_client().model(name, **options)
 
     def test_data_frames(self):
@@ -171,7 +174,7 @@ class EstimatorTest(Case):
         other = self.enterContext(shared_node().client(home=self.directory / "other"))
         other.ask("rent", X[:1])
         self.directory /= "second"
-        second = self.deploy("rent", trained, X, pd.DataFrame({"z": z, "a": -2 * z}))
+        second = self.deploy("rent", trained, X, pd.DataFrame({"z": z, "a": -2 * z}), replace=True)
         assert_close(second.predict(X[:9]), trained.predict(X[:9]), atol=1e-3, strict=True)
         stale = self.raises(cerberus.RefusedError, "module_mismatch", first.predict, X[:1])
         self.assertIn("call client.model(name) again", str(stale))

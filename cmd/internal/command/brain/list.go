@@ -41,7 +41,8 @@ type brainRow struct {
 	State        string `json:"state"`
 	Params       string `json:"params"`
 	Plans        int    `json:"plans"`
-	// LastTask is when the newest task of a kept version was submitted, if the cluster remembers one.
+	// LastTask is when the newest task of an active or kept version was submitted, if the cluster
+	// remembers one.
 	LastTask time.Time `json:"last_task,omitzero"`
 	// Quorum is how many validators have to agree about a proof.
 	Quorum uint32 `json:"verdict_quorum"`
@@ -99,15 +100,15 @@ func (r brainRow) isKept() bool {
 	return r.State == moduleState(cerberusv1.ModuleState_MODULE_STATE_KEPT)
 }
 
-// lastTaskText tells whether a kept version is still in use.
+// lastTaskText tells whether a version is still in use.
 func (r brainRow) lastTaskText() string {
 	switch {
-	case !r.isKept():
-		return "-"
-	case r.LastTask.IsZero():
+	case !r.LastTask.IsZero():
+		return r.LastTask.Format(time.RFC3339)
+	case r.isKept():
 		return "none known"
 	}
-	return r.LastTask.Format(time.RFC3339)
+	return "-"
 }
 
 // withSeals adds seals to the listing of versions. In JSON, a seal without a slot has the number

@@ -18,15 +18,18 @@ VERSION is the one in the manifest, or at least four digits from the start of
 the module's digest. A digest needs no BRAIN. If several modules match, the
 command lists them and changes nothing.
 
-The version that was active is removed, which stops the clients that pinned it.
-To return to it, register it again. With --keep-previous, it stays available to
-them until you retire it, and you can activate it again. A Brain keeps at most
-three versions. Keeping needs cluster level 8.`
+If the active version has recent tasks, the command changes nothing until you
+choose. With --keep-previous, that version stays available to the clients that
+pinned it until you retire it, and you can activate it again. A Brain keeps at
+most three versions. Keeping needs cluster level 8.
+
+With --withdraw-previous, or if it has no recent tasks, that version is removed,
+which stops those clients. To return to it, register it again.`
 
 func newActivate(env *cli.Env) *cobra.Command {
 	var (
-		number       int
-		keepPrevious bool
+		number int
+		choice modules.Previous
 	)
 
 	c := &cobra.Command{
@@ -37,6 +40,10 @@ func newActivate(env *cli.Env) *cobra.Command {
 			"  cerberus brain activate greeting@9c1d",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
+			if err := choice.Validate(); err != nil {
+				return err
+			}
+
 			var id abi.BrainID
 			version := args[0]
 			if c.Flags().Changed("brain") && strings.Contains(version, "@") {
@@ -60,28 +67,30 @@ func newActivate(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return activate(ctx, env, conn, found.Brain, found.Module, keepPrevious)
+				return activate(ctx, env, conn, found.Brain, found.Module, choice)
 			})(c, nil)
 		},
 	}
 
 	env.AddWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024, instead of BRAIN@")
-	addKeepPrevious(c, &keepPrevious)
+	addPrevious(c, &choice)
 	return c
 }
 
-func addKeepPrevious(c *cobra.Command, keep *bool) {
-	c.Flags().BoolVar(keep, "keep-previous", false,
+func addPrevious(c *cobra.Command, choice *modules.Previous) {
+	c.Flags().BoolVar(&choice.Keep, "keep-previous", false,
 		"go on offering the version that this one replaces")
+	c.Flags().BoolVar(&choice.Withdraw, "withdraw-previous", false,
+		"withdraw that version even if it has recent tasks")
 }
 
 // activate activates a version, and tells what became of the previous one.
 func activate(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module abi.Digest,
-	keepPrevious bool,
+	choice modules.Previous,
 ) error {
-	notice, err := modules.Activate(ctx, conn.Client, id, module, keepPrevious)
+	notice, err := modules.Activate(ctx, conn.Client, id, module, choice)
 	if err != nil {
 		return err
 	}

@@ -21,11 +21,21 @@ Instead of a file, you can give a Brain's directory, which is built first, or
 name a Brain that ships with cerberus, such as sentiment.
 
 With --activate, the new version replaces the old one, and each client must
-accept it. With --keep-previous too, the old one stays available to the clients
-that pinned it; see "cerberus brain activate --help".`
+accept it. If the old one has recent tasks, nothing is registered until you add
+--keep-previous or --withdraw-previous; see "cerberus brain activate --help".`
 
 // activation is what becomes of a version once it is registered, and of the previous one.
-type activation struct{ activate, keepPrevious bool }
+type activation struct {
+	activate bool
+	previous modules.Previous
+}
+
+func (a activation) validate() error {
+	if a.previous.Chosen() && !a.activate {
+		return usage.Errorf("--keep-previous or --withdraw-previous needs --activate")
+	}
+	return a.previous.Validate()
+}
 
 func newRegister(env *cli.Env) *cobra.Command {
 	var (
@@ -41,8 +51,8 @@ func newRegister(env *cli.Env) *cobra.Command {
 		Example: "  cerberus brain register greeting.wasm --activate --keep-previous",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if then.keepPrevious && !then.activate {
-				return usage.Errorf("--keep-previous needs --activate")
+			if err := then.validate(); err != nil {
+				return err
 			}
 
 			var id abi.BrainID
@@ -75,7 +85,7 @@ func newRegister(env *cli.Env) *cobra.Command {
 		"Brain number, 1 to 1024 (default: the Brain's own, or a free one)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().BoolVar(&then.activate, "activate", false, "also activate the version")
-	addKeepPrevious(c, &then.keepPrevious)
+	addPrevious(c, &then.previous)
 	return c
 }
 
@@ -111,6 +121,12 @@ func register(
 		}
 	}
 
+	if then.activate {
+		if err := modules.CheckUpdate(ctx, conn.Client, id, module, then.previous); err != nil {
+			return err
+		}
+	}
+
 	v, err := modules.Register(ctx, conn.Client, id, module, model)
 	if err != nil {
 		return err
@@ -118,7 +134,7 @@ func register(
 
 	digest := abi.SumDigest(module)
 	if then.activate {
-		if err := activate(ctx, env, conn, id, digest, then.keepPrevious); err != nil {
+		if err := activate(ctx, env, conn, id, digest, then.previous); err != nil {
 			return err
 		}
 	}

@@ -111,7 +111,8 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 	h.registering.Lock()
 	defer h.registering.Unlock()
 
-	installed, err := modules.Install(ctx, h.gateway.Conn.Client, c.File, c.Model, c.Brain)
+	choice := modules.Previous{Keep: c.KeepPrevious, Withdraw: c.WithdrawPrevious}
+	installed, err := modules.Install(ctx, h.gateway.Conn.Client, c.File, c.Model, c.Brain, choice)
 	if err != nil {
 		return nil, err
 	}

@@ -161,7 +161,7 @@ func install(ctx context.Context, cfg Config, v *version) error {
 		return seller.WithLock(ctx, cfg.Home, func() {}, func() error { return publish(ctx, cfg, v) })
 	}
 
-	_, err := modules.Install(ctx, cfg.Client, v.file, "", 0)
+	_, err := modules.Install(ctx, cfg.Client, v.file, "", 0, modules.Previous{Withdraw: true})
 	return err
 }
 

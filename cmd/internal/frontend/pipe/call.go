@@ -67,6 +67,9 @@ type Call struct {
 	Model string `json:"model"`
 	Brain int    `json:"brain"`
 
+	KeepPrevious     bool `json:"keep_previous"`
+	WithdrawPrevious bool `json:"withdraw_previous"`
+
 	// Call is the id of the call to cancel. Finish lets a table complete its current task or block.
 	Call   int64 `json:"call"`
 	Finish bool  `json:"finish"`
@@ -96,7 +99,7 @@ func signatures() map[string]signature {
 		},
 		"screen":   {"name keys", "module columns record threshold"},
 		"search":   {"name text", ""},
-		"register": {"file", "model brain"},
+		"register": {"file", "model brain keep_previous withdraw_previous"},
 		"chat": {
 			"name messages", "module max_tokens temperature top_p top_k seed stop strict prompt_tokens",
 		},

@@ -121,6 +121,6 @@ async function change(w) {
   /** @type {{ brain: number, name: string }[]} */
   const brains = JSON.parse(listed.stdout)
   const slot = String(brains.find((b) => b.name === 'sentiment')?.brain)
-  const to = ['--brain', slot, '--model', model, '--activate']
+  const to = ['--brain', slot, '--model', model, '--activate', '--withdraw-previous']
   await run(w.binary, ['brain', 'register', changed, ...to, ...as])
 }
