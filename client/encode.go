@@ -209,8 +209,8 @@ func (s *share) replies(
 		if e.unchecked && b.manifest.Bootstraps() {
 			enc.notices = append(enc.notices, uncheckedNotice)
 		}
-		if enc.refused != nil && e.read != nil {
-			// A member can cause the refusal. Without a run, it would leave a shared instance cold,
+		if enc.refused != nil && (e.read != nil || e.unchecked && s.shared) {
+			// A node can cause the refusal. Without a run, it would leave a shared instance cold,
 			// which shows in the time of the next row.
 			_, _ = s.decode(ctx, enc, values[i], nil)
 		}

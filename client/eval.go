@@ -125,9 +125,9 @@ func (b *Brain) evalRow(
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case b.manifest.Bootstraps() && errors.Is(askErr, ErrNoAnswer): // it may depend on the scores
+	case b.language == nil && errors.Is(askErr, ErrNoAnswer): // it may depend on the scores
 		return askErr, nil
-	case b.manifest.Bootstraps() && askErr != nil && !errors.Is(askErr, ErrUsage):
+	case b.language == nil && askErr != nil && !errors.Is(askErr, ErrUsage):
 		return nil, askErr // also for a refused row, which a failing node could otherwise detect
 	case err != nil: // no node took part in this
 		return err, nil

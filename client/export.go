@@ -48,10 +48,23 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 	if err != nil {
 		return nil, err
 	}
+	if err := c.keepKeySet(b.Statement.KeySet, blobs); err != nil {
+		return nil, err
+	}
 	if !full {
 		return &Pack{Bundle: raw}, nil
 	}
 	return c.fullPack(ctx, raw, b.Statement, blobs)
+}
+
+// keepKeySet caches the key set among some blobs. Its file in the store goes with its renewed key.
+func (c *Client) keepKeySet(set abi.Digest, blobs [][]byte) error {
+	for _, data := range blobs {
+		if abi.SumDigest(data).Equal(set) {
+			return c.store.Write(cacheName(set), data)
+		}
+	}
+	return nil
 }
 
 // ExportBundle returns the full pack for the bundle that an answer was verified with, which

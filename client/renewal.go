@@ -61,7 +61,13 @@ func (b *Brain) ring(plan *fhe.Plan) *keyring.Ring {
 	if root.Need.IsEmpty() || needsUnknownKey(plan) { // Without evaluation keys, a key costs nothing.
 		limit = 1
 	}
-	return b.client.keyring.BrainRing(root, b.name, limit)
+
+	// A bonded pool may be anyone's, so it gets no key of other questions.
+	name := b.name
+	if b.outsource {
+		name += " outsourced"
+	}
+	return b.client.keyring.BrainRing(root, name, limit)
 }
 
 // needsUnknownKey reports whether a Plan's proven bound holds only if the node knows nothing of the

@@ -60,6 +60,18 @@ func TestProcessesShareOneCount(t *testing.T) {
 	}
 }
 
+func TestOutsourcedQuestionsHaveTheirOwnKey(t *testing.T) {
+	t.Parallel()
+	node, _ := spiedNode(t, lengths(t))
+	u := newUser(t, node.URL)
+	b := openWith(t, u, "lengths", client.OpenOptions{Outsource: true, Attest: client.AttestRerun})
+
+	outsourced := orPanic(b.Ask(t.Context(), []byte("abc")))
+	if keySetOf(u, outsourced.Task) == keySetOf(u, ask(t, u, "lengths", "abc").Task) {
+		t.Error("a pool gets the key of other questions")
+	}
+}
+
 // A fullStore refuses to count while full is set.
 type fullStore struct {
 	client.Store

@@ -188,14 +188,32 @@ func TestRefusedScoresCountAndChangeNoCall(t *testing.T) {
 	}
 }
 
+func TestEvalGoesOnAfterARefusedScore(t *testing.T) {
+	t.Parallel()
+	node, spy := spiedNode(t, guest(t, hosttest.SquareManifest("square"), honest()))
+	b := openWith(t, newUser(t, node.URL), "square", client.OpenOptions{Attest: client.AttestNone})
+
+	spoil := addToScores(0.9)
+	spy.watch(func(ct fhe.Ciphertext) {
+		spoil(ct)
+		spoil = func(fhe.Ciphertext) {}
+	})
+
+	report, err := b.Eval(t.Context(), strings.NewReader("text,label\na,yes\nb,yes\n"), 0, nil)
+	if err != nil || report.Rows != 1 || len(report.Refused) != 1 {
+		t.Errorf("got %+v, %v", report, err)
+	}
+}
+
 func TestCoarseProofDefaultsToARerun(t *testing.T) {
 	t.Parallel()
 	m := hosttest.SquareManifest("coarse")
 	m.ToleranceBits = 0
 	m.Inputs[0].Bound, m.Outputs[0].Bound = 1<<10, 16
+	small := trapIfRefused(put(atX, 0, atNumbers, 2))
 	node := provingNode(t)
 	cube := w.Cat(inputX(), inputX(), w.Call(callMul), inputX(), w.Call(callMul))
-	node.Install(2, guestWith(t, m, honest(), cube, nil))
+	node.Install(2, guestWith(t, m, small, cube, nil))
 	u := newTrier(t, node.URL)
 
 	for mode, want := range map[client.AttestMode]string{

@@ -35,9 +35,14 @@ func TestProofsOutliveTheirKey(t *testing.T) {
 	u, brain := openShareable(t, "lengths", func(n *hosttest.Node) { n.Install(1, lengths(t)) })
 
 	first := askRounded(t, brain, slices.Repeat(texts(3), rowsPerKey))
+	exported := export(t, u, first.Task, false)
 	next := askRounded(t, brain, texts(2))
 	if keySetOf(u, first.Task) == keySetOf(u, next.Task) {
 		t.Error("the key has opened more scores than its limit")
+	}
+
+	if _, err := u.Verify(t.Context(), exported); err != nil {
+		t.Errorf("the store lacks something for an exported bundle: %v", err)
 	}
 
 	u.Close()

@@ -43,7 +43,7 @@ func score(ctx context.Context, review, file string) error {
 	}
 	defer c.Close()
 
-	// Without Shareable, scores that are passed on with their bundles could reveal the secret key.
+	// Without Shareable, a cluster that proves nothing would be checked by a rerun, with no bundle.
 	brain, err := c.Open(ctx, "sentiment", client.OpenOptions{Shareable: true})
 	if err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 // the Plan's; a ciphertext that says otherwise is refused with [fhe.ErrOperand], a malformed one
 // with [fhe.ErrFormat], a wiped key with [ErrSecret].
 //
-// The values are for the key holder only. A party that sees ciphertexts must never see them, not
-// even rounded: they carry the noise, and with it the secret (IND-CPA-D).
+// The values are for the key holder only. They carry the noise, and with it the secret (IND-CPA-D),
+// so a party that has the ciphertexts may see only a bounded number of them, and only rounded.
 func DecryptVector(s *SecretKey, out fhe.PlanOutput, ct fhe.Ciphertext,
 ) (values []float64, err error) {
 	defer guard(&err)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -57,6 +58,11 @@ func (r *Keyring) NewRing(root Order, plan string, limit int) *Ring {
 // SharedRing returns the Keyring's own ring for a Plan. It counts in the store, so that other
 // processes use the same key and need not upload another key set.
 func (r *Keyring) SharedRing(root Order, plan string, limit int) *Ring {
+	return r.sharedRing(root, plan, limit, "")
+}
+
+// sharedRing is [Keyring.SharedRing] with a count that holds only for one boot, unless that is "".
+func (r *Keyring) sharedRing(root Order, plan string, limit int, boot string) *Ring {
 	g := r.NewRing(root, plan, limit)
 
 	r.renewedMu.Lock()
@@ -68,12 +74,19 @@ func (r *Keyring) SharedRing(root Order, plan string, limit int) *Ring {
 	// Without a key set, sharing saves nothing.
 	if host, err := os.Hostname(); err == nil && !root.Need.IsEmpty() {
 		g.counter.Store = r.env.Store
-		g.counter.Host = host
+		g.counter.Host = host + boot
 		g.current.Transient = false
 	}
 	r.rings[g.counter.Dir] = g
 	return g
 }
+
+// bootID distinguishes the boots of a Linux machine, and is empty elsewhere. Machines that start
+// from one image or cache have the same name, and would all continue the same count.
+var bootID = sync.OnceValue(func() string {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return strings.TrimSpace(string(id))
+})
 
 // BrainRing is [Keyring.SharedRing] for those Plans of a public Brain that need the ordered keys.
 // The versions of a Brain thus share a key set, if they can.
@@ -81,7 +94,7 @@ func (r *Keyring) BrainRing(root Order, brain string, limit int) *Ring {
 	keys := root.cacheKey(root.Need.Level(root.Params))
 	use := fmt.Appendf(nil, "%d %d", limit, root.Linger)
 	name := abi.LabelledDigest(ringNameLabel, []byte(brain), []byte(keys), use)
-	return r.SharedRing(root, hex.EncodeToString(name[:]), limit)
+	return r.sharedRing(root, hex.EncodeToString(name[:]), limit, bootID())
 }
 
 // Rotate makes the next claim begin a new key, from which on the ring counts in memory.

@@ -41,7 +41,7 @@ func TestWhatIsRounded(t *testing.T) {
 			outcome{true, true},
 		},
 		"a product just below a half": {
-			func(b *calc.Brain) calc.Value { return wholeInput(b, "x", 780).Mul(wholeInput(b, "y", 780)) },
+			func(b *calc.Brain) calc.Value { return wholeInput(b, "x", 640).Mul(wholeInput(b, "y", 640)) },
 			0.49,
 			outcome{true, true},
 		},
