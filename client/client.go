@@ -187,6 +187,8 @@ type Client struct {
 	keyring *keyring.Keyring
 	// keepKeys and anyControls are set by tests, whose Brains have small keys and no controls.
 	keepKeys, anyControls bool
+	// exactScores is set by tests, to leave the tasks of a release that neither rounded nor renewed.
+	exactScores bool
 }
 
 // New creates a client, and generates its signing key if neither cfg nor the store has one. It

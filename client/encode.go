@@ -179,7 +179,7 @@ func (b *Brain) decodeAll(
 	b.client.event(ctx, Event{Phase: "decode"})
 	first := questions[0]
 	budgets := cmp.Or(first.budgets, first.pace)
-	e = b.prepareEvidence(ctx, first, e)
+	e = b.prepareEvidence(first.args, e)
 
 	of := b.decodeSeries(first.args, len(questions), e)
 	if budgets.Shared { // These budgets were calibrated with the precision.
@@ -206,11 +206,11 @@ func (s *share) replies(
 		if enc.refused == nil {
 			enc.refused = b.checkTolerance(enc, values[i], e)
 		}
-		if b.Unchecked() {
+		if e.unchecked && b.manifest.Bootstraps() {
 			enc.notices = append(enc.notices, uncheckedNotice)
 		}
-		if enc.refused != nil && e.read != nil {
-			// A member can cause the refusal. Without a run, it would leave a shared instance cold,
+		if enc.refused != nil && (e.read != nil || e.unchecked && s.shared) {
+			// A node can cause the refusal. Without a run, it would leave a shared instance cold,
 			// which shows in the time of the next row.
 			_, _ = s.decode(ctx, enc, values[i], nil)
 		}
@@ -229,6 +229,9 @@ func (s *share) replies(
 		}
 		enc.notices = append(enc.notices, b.guessNotices(values[i])...)
 		list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
+		if b.roundsScores() {
+			noteRounding(&list[i])
+		}
 	}
 	return list
 }
