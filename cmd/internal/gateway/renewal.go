@@ -6,8 +6,8 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// WarningKeyNotRenewed is the code of the warning that all questions to a sealed Brain share one
-// key, which revealed decisions can expose. Values: name.
+// WarningKeyNotRenewed is the code of the warning that all questions to a Brain share one key,
+// which revealed results can expose. Values: name.
 const WarningKeyNotRenewed = "key_not_renewed"
 
 // KeyAdvice tells the user of such a Brain how to protect the key.
@@ -28,11 +28,24 @@ func RenewsKeys(b KeyUser) *bool {
 	return new(b.RenewsKeys())
 }
 
-// keyWarnings warns of a sealed Brain whose key is not renewed, once for each module. b may be nil.
+// deepKeyAdvice is [KeyAdvice] for a public Brain that bootstraps.
+const deepKeyAdvice = "hide its numbers from the nodes' operators, who could compute the key " +
+	"from them and read every row sent under it"
+
+// keyWarnings warns of a Brain whose key is not renewed, once for each module. b may be nil.
 func (g *Gateway) keyWarnings(b *client.Brain) []Warning {
-	if b == nil || !b.Sealed() || b.RenewsKeys() || b.OnlyGarbles() {
+	var advice string
+	switch {
+	case b == nil:
+		return nil
+	case b.Sealed() && !b.RenewsKeys() && !b.OnlyGarbles():
+		advice = KeyAdvice
+	case !b.Sealed() && b.Manifest().Bootstraps():
+		advice = deepKeyAdvice
+	default:
 		return nil
 	}
+
 	if _, warned := g.keysWarned.LoadOrStore(b.Module(), true); warned {
 		return nil
 	}
@@ -40,7 +53,7 @@ func (g *Gateway) keyWarnings(b *client.Brain) []Warning {
 	return []Warning{{
 		Code:   WarningKeyNotRenewed,
 		Values: map[string]string{"name": b.Name()},
-		Text:   fmt.Sprintf("your key for %s is not renewed: %s", b.Name(), KeyAdvice),
+		Text:   fmt.Sprintf("your key for %s is not renewed: %s", b.Name(), advice),
 	}}
 }
 

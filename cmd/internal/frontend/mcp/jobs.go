@@ -233,6 +233,8 @@ func answered(a *gateway.Answer) reply {
 	case p.Label == client.LabelOpen && sealed:
 		r.Advice = "The scores are so close that their rounding may have changed this label. Do not " +
 			"ask again for this, since that may reveal the answer to the nodes."
+	case p.Label == client.LabelOpen && a.Attestation.State != client.AttestationVerified:
+		r.Advice = "The label is open: encryption may have changed it."
 	case p.Label == client.LabelOpen:
 		r.Advice = "The proof is not precise enough to rule out that the node changed this label."
 	case p.Label == client.LabelDiffers:

@@ -130,7 +130,8 @@ func labelDoubt(r *client.Result) string {
 		return "label-borderline"
 	case r.Attestation.State == client.AttestationMembers:
 		return "label-rounded"
-	case p.Label == client.LabelOpen && p.Formula != "":
+	case p.Label == client.LabelOpen &&
+		(p.Formula != "" || r.Attestation.State != client.AttestationVerified):
 		return "label-encrypted"
 	default:
 		return "label-" + p.Label
