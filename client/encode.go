@@ -230,7 +230,7 @@ func (s *share) replies(
 		enc.notices = append(enc.notices, b.guessNotices(values[i])...)
 		list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
 		if b.roundsScores() {
-			noteRounding(&list[i])
+			b.noteRounding(&list[i], enc.args)
 		}
 	}
 	return list

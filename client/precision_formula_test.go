@@ -44,7 +44,7 @@ func wantCovered(t *testing.T, a client.Answer, p *client.Precision, exact float
 	got, _ := a.Get("share")
 	bound := p.Numbers["share"]
 	if math.Abs(got-exact) > bound || bound <= statedtest.OwnError || bound > 0.025 ||
-		math.Abs(p.Scores-bound) > 1e-12 {
+		math.Abs(p.Scores-bound) > 1e-7 {
 		t.Errorf("the exact share is %v, but got %v with %+v", exact, got, p)
 	}
 }

@@ -28,8 +28,7 @@ func TestInterruptedQuestionIsDetached(t *testing.T) {
 			t.Fatal(err)
 		}
 		u.wire.refuse = func(procedure string, _ []byte) api.Reason {
-			if procedure == cerberusv1connect.TaskServiceWatchTaskProcedure ||
-				procedure == cerberusv1connect.TaskServiceSubmitTaskProcedure && attest == client.AttestRerun {
+			if procedure == cerberusv1connect.TaskServiceWatchTaskProcedure {
 				return api.NotReady
 			}
 			return ""
@@ -54,7 +53,7 @@ func TestInterruptedQuestionIsDetached(t *testing.T) {
 	if !errors.Is(err, client.ErrRefused) || !slices.Equal(answered, refused) {
 		t.Errorf("a refused request: %v, with the calls %q instead of %q", err, refused, answered)
 	}
-	if _, err := fetch(client.AttestRerun, "aaa"); !errors.Is(err, client.ErrUsage) {
+	if _, err := fetch(client.AttestRerun, "aaa"); err != nil {
 		t.Errorf("a question that needs a rerun: %v", err)
 	}
 }

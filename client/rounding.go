@@ -25,6 +25,9 @@ const gridsLabel = "cerberus client grid cache v1"
 // wideningFactor is the ratio of the successive steps that an honest score may need.
 const wideningFactor = 16
 
+// noticeableError is the fraction of an output's bound above which an unknown error gets a notice.
+const noticeableError = 1.0 / 512
+
 // roundsScores reports whether the Brain rounds its scores and renews its keys as this file and
 // renewal.go describe. The keys for bootstrapping are too large for that.
 func (b *Brain) roundsScores() bool {
@@ -165,15 +168,19 @@ func strayError(output string, step float64, rerun bool) error {
 		ErrRefused, output, step, cause)
 }
 
-// noteRounding warns of numbers that have no stated error, unless another notice does.
-func noteRounding(reply *Reply) {
+// noteRounding warns of numbers that have no stated error, if the scores' error is noticeable and no
+// other notice mentions it.
+func (b *Brain) noteRounding(reply *Reply, args abi.Args) {
 	p := reply.Precision
 	if p == nil || len(p.Numbers) >= len(reply.Answer.Numbers) || p.LabelNotice() != "" ||
 		slices.Contains(reply.notices, unboundedNotice) || slices.Contains(reply.notices, errorGasNotice) {
 		return
 	}
 
-	notice := fmt.Sprintf("the Brain's raw scores are rounded, and within %.2g of the plain result; "+
-		"the effect on this answer's numbers is not known", p.Scores)
-	reply.notices = append(reply.notices, notice)
+	noticeable := func(o abi.Output) bool { return p.Scores > noticeableError*float64(o.Bound) }
+	if slices.ContainsFunc(b.manifest.OutputsFor(args), noticeable) {
+		notice := fmt.Sprintf("the Brain's raw scores were rounded, and are within %.2g of the plain "+
+			"result; the effect on this answer's numbers is not known", p.Scores)
+		reply.notices = append(reply.notices, notice)
+	}
 }

@@ -188,6 +188,21 @@ func TestRefusedScoresCountAndChangeNoCall(t *testing.T) {
 	}
 }
 
+// Spot checks do not cover four scores, so the number has no stated error.
+func TestNoticeableRoundingIsMentioned(t *testing.T) {
+	t.Parallel()
+	node, _ := spiedNode(t, lengths(t))
+	node.Install(2, lengthsOf(t, hosttest.SquareManifest("fine")))
+	u := newUser(t, node.URL)
+
+	for name, want := range map[string]int{"lengths": 1, "fine": 0} {
+		b := openWith(t, u, name, client.OpenOptions{Attest: client.AttestNone})
+		if r := orPanic(b.Ask(t.Context(), []byte("abc"))); len(r.Notices) != want {
+			t.Errorf("%s has %+v and the notices %q", name, r.Precision, r.Notices)
+		}
+	}
+}
+
 func TestEvalGoesOnAfterARefusedScore(t *testing.T) {
 	t.Parallel()
 	node, spy := spiedNode(t, guest(t, hosttest.SquareManifest("square"), honest()))

@@ -184,7 +184,8 @@ func TestPipeOutlastsItsNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reply := p.expect(fmt.Sprintf(`{"do":"register","file":%q}`, next), `{"result":{"brain":2}}`)
+	reply := p.expect(fmt.Sprintf(`{"do":"register","file":%q,"withdraw_previous":true}`, next),
+		`{"result":{"brain":2}}`)
 	result, _ := reply["result"].(object)
 	p.expect(ask, fmt.Sprintf(`{"result":{"module":%q}}`, result["module"]))
 

@@ -86,7 +86,9 @@ func (s *shop) sidecar() *exec.Cmd {
 	cmd := pod.command(s.t, s.dir, "risk@sha256:DIGEST", fmt.Sprint("wine@", seal["subject"]),
 		"0xAUTHOR", fmt.Sprint(seal["author"]), "https://scores.example.com:7411", s.url,
 		":7491", "127.0.0.1:0")
-	cmd.Args = append(cmd.Args, "--listen=127.0.0.1:0", "--predictions=probabilities")
+	// Each call has its own key, so most of them queue while the node restarts.
+	cmd.Args = append(cmd.Args, "--listen=127.0.0.1:0", "--predictions=probabilities",
+		"--queue-timeout=1m")
 	cmd.Env, cmd.Stderr = append(cmd.Env, apikeys.Variable+"=key"), s.t.Output()
 	out, err := cmd.StdoutPipe()
 	var at struct {

@@ -37,7 +37,7 @@ func TestCalcTemplate(t *testing.T) {
 	built := build(t, dir)
 
 	// The series are fitted in WebAssembly, so this digest is the same on every processor.
-	const model = "sha256:df3ae95a20d9326fd89f0c3e960673c91ab975e54616fb53c6f93d3345a6647b"
+	const model = "sha256:0711984fdbb4df5836a8909afe0165fdf240335002a5c126cda9931650b5943c"
 	if built.Name != "risk" || built.Model.String() != model || built.Notes != nil {
 		t.Errorf("built %s with the model %s and the notes %q", built.Name, built.Model, built.Notes)
 	}

@@ -16,8 +16,8 @@ func TestPrecisionLine(t *testing.T) {
 		{client.AttestationNone, nil, ""},
 		{
 			client.AttestationVerified, &client.Precision{Scores: 0.321, Label: client.LabelOpen},
-			"  whatever the node did, each score is within 0.33 of the plain result; the proof does not " +
-				"settle the label: ask with --attest=rerun\n",
+			"  whatever the node did, each score is within 0.33 of the plain result; the label is open: " +
+				"encryption may have changed it; ask with --attest=rerun\n",
 		},
 		{
 			client.AttestationVerified, &client.Precision{

@@ -66,12 +66,6 @@ func (r *rig) scoreAs(caller string, age float64, headers ...string) *scorev1.Re
 	if off := math.Abs(first.GetScores()["age"] - age*age); off > 1e-3 {
 		r.t.Errorf("the square of %v is off by %v: %v", age, off, first)
 	}
-
-	// This Brain's numbers have no stated error.
-	noted := strings.Contains(fmt.Sprint(first.GetNotices()), "were rounded")
-	if noted != r.config.Gateway.Shareable() {
-		r.t.Errorf("got the notices %q", first.GetNotices())
-	}
 	return first
 }
 
@@ -135,13 +129,13 @@ func TestProofs(t *testing.T) {
 		exact.wantProof(http.StatusBadRequest, "start it with --proofs", alice, token)
 	})
 
-	t.Run("exact scores are not replayed", func(t *testing.T) {
-		exact := newProofRig(t, node, store, false)
-		stored := exact.scoreAs(alice, 1, keyHeader, "second")
+	t.Run("a reply without a token is not replayed", func(t *testing.T) {
+		plain := newProofRig(t, node, store, false)
+		stored := plain.scoreAs(alice, 1, keyHeader, "second")
 
-		rounding := newProofRig(t, node, store, true)
-		rounding.replies = exact.replies
-		if got := rounding.scoreAs(alice, 1, keyHeader, "second"); got.GetTask() == stored.GetTask() {
+		proving := newProofRig(t, node, store, true)
+		proving.replies = plain.replies
+		if got := proving.scoreAs(alice, 1, keyHeader, "second"); got.GetTask() == stored.GetTask() {
 			t.Errorf("got the stored result %v", got)
 		}
 	})
