@@ -99,7 +99,7 @@ func New(env *cli.Env) *cobra.Command {
 	flags.BoolVar(&f.confidential, "confidential-results", false,
 		"no result reaches the vendor or the public, so calls may share keys")
 	flags.BoolVar(&f.Open.Shareable, "proofs", false,
-		"let callers fetch a public Brain's proofs; rounds its scores")
+		"let callers fetch a public Brain's proofs")
 	flags.StringVar(&f.record, "record", "",
 		"keep each row and its signed answer in this `directory`, for audits")
 	flags.Var(cli.AuthorFlag{Address: &f.Open.Author}, "author",

@@ -87,7 +87,7 @@ func (p proofs) limit(next http.Handler) http.Handler {
 }
 
 // repliesName returns the name under which a model's replies are stored. A server with proofs has
-// its own, because its results are shown to outsiders, and those of other servers are exact.
+// its own, because the results of other servers have no tokens, and may share their task.
 func (s *Server) repliesName(m *model) string {
 	if s.config.Gateway.Shareable() {
 		return m.Name + " rounded"
