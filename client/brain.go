@@ -87,7 +87,8 @@ type OpenOptions struct {
 	// empty, a name that was opened in this way with garbled rows is refused without them.
 	Isolated bool
 	// Shareable makes sure that every answer of a public Brain has a verified proof to pass on. It
-	// implies [AttestWait], and refuses a Brain or a cluster without proofs. See [Client.ExportBundle].
+	// implies [AttestWait], and refuses a Brain or a cluster without proofs.
+	// See [Client.ExportBundle].
 	Shareable bool
 }
 

@@ -62,7 +62,7 @@ func receiptName(task string) string { return receiptFolder + "/" + task + ".jso
 
 // writeReceipt writes a task's receipt before its result is waited for.
 func (c *Client) writeReceipt(r *Receipt) error {
-	raw, err := json.MarshalIndent(r, "", "  ")
+	raw, err := json.MarshalIndent(r, "", "  ") //nolint:gosec // Its secret is encrypted.
 	if err != nil {
 		return fmt.Errorf("write receipt: %w", err)
 	}

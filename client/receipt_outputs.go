@@ -21,7 +21,9 @@ func outputsName(id abi.TaskID) string { return receiptFolder + "/" + id.String(
 
 // pinOutputs records the outputs of a task before they are decrypted, or refuses them if the task
 // was opened with others.
-func (c *Client) pinOutputs(id abi.TaskID, plan *fhe.Plan, outputs map[string]fhe.Ciphertext) error {
+func (c *Client) pinOutputs(
+	id abi.TaskID, plan *fhe.Plan, outputs map[string]fhe.Ciphertext,
+) error {
 	var digests []NamedDigest
 	for _, o := range plan.Outputs {
 		data, err := fhe.EncodeCiphertexts(plan.Params, []fhe.Ciphertext{outputs[o.Name]})

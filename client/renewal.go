@@ -14,8 +14,8 @@ import (
 )
 
 // A rounded score can still tell two bits about its key. The stored key of a public Brain is
-// therefore only a root. The keys that derive from it open at most N/8 scores each, where N is their
-// degree; docs/security/checks.md estimates the security that remains.
+// therefore only a root. The keys that derive from it open at most N/8 scores each, where N is
+// their degree; docs/security/checks.md estimates the security that remains.
 //
 // Releases up to 0.8.0 encrypted under the stored key itself. It still opens their tasks, but
 // nothing is sent under it.

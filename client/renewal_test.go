@@ -276,7 +276,8 @@ func TestJournalCannotChooseTheRetiredKey(t *testing.T) {
 	node, _ := spiedNode(t, lengths(t))
 	released, dir := newUser(t, node.URL), t.TempDir()
 	released.AskAsReleased()
-	retired := keySetOf(released, orPanic(released.open(t, "lengths").AskMany(t.Context(), texts(2))).Task)
+	stored := orPanic(released.open(t, "lengths").AskMany(t.Context(), texts(2)))
+	retired := keySetOf(released, stored.Task)
 
 	u := newUserOf(t, node.URL, released.store)
 	b := u.open(t, "lengths")

@@ -101,12 +101,13 @@ func round(g *stated.Grids, questions []*encoded, rows []scores, rerun bool) map
 		steps = honestSteps(g, questions, rows)
 	}
 
-	for i, q := range questions {
+	for i, row := range rows[:len(questions)] {
+		q := questions[i]
 		for _, name := range slices.Sorted(maps.Keys(steps)) {
-			if q.refused == nil && !within(rows[i][name], q.plain[name], steps[name]) {
+			if q.refused == nil && !within(row[name], q.plain[name], steps[name]) {
 				q.refused = strayError(name, steps[name], rerun)
 			}
-			roundTo(rows[i][name], steps[name])
+			roundTo(row[name], steps[name])
 		}
 	}
 	return stated.Rounded(steps)
@@ -168,12 +169,15 @@ func strayError(output string, step float64, rerun bool) error {
 		ErrRefused, output, step, cause)
 }
 
-// noteRounding warns of numbers that have no stated error, if the scores' error is noticeable and no
-// other notice mentions it.
+// noteRounding warns of numbers that have no stated error, if the scores' error is noticeable and
+// no other notice mentions it.
 func (b *Brain) noteRounding(reply *Reply, args abi.Args) {
 	p := reply.Precision
-	if p == nil || len(p.Numbers) >= len(reply.Answer.Numbers) || p.LabelNotice() != "" ||
-		slices.Contains(reply.notices, unboundedNotice) || slices.Contains(reply.notices, errorGasNotice) {
+	if p == nil || len(p.Numbers) >= len(reply.Answer.Numbers) {
+		return
+	}
+	if p.LabelNotice() != "" || slices.Contains(reply.notices, unboundedNotice) ||
+		slices.Contains(reply.notices, errorGasNotice) {
 		return
 	}
 

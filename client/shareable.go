@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Rounding and renewal let any answer be passed on together with its bundle. A Brain that was opened
-// with OpenOptions.Shareable also makes sure, before its first question, that each answer has one.
+// Rounding and renewal let any answer be passed on together with its bundle. With
+// OpenOptions.Shareable, a Brain also checks before its first question that each answer has one.
 
 // shareableKeySetBytesMax bounds the evaluation keys, which every pack includes.
 const shareableKeySetBytesMax = 256 << 20

@@ -112,7 +112,7 @@ func TestNodeSeesNothingOfAGuest(t *testing.T) {
 // TestNodeSeesNothingOfAGuestAmongMany: the same holds for requests that share a task, whose runs
 // share a budget. A module that uses it up for some of them has none for the others.
 func TestNodeSeesNothingOfAGuestAmongMany(t *testing.T) {
-	const two, three = "four fives four fives four", "four fives fives fives four"
+	const two, three = "four fives four fives four", "four fives apple seven four"
 	node := startNode(t)
 	large := then(put(atX, 0, atNumbers+8*7, 1), opDrop)
 	for i, c := range []struct {
@@ -178,8 +178,8 @@ func TestSpareGasShowsOnlyAMultiple(t *testing.T) {
 		return u.ticks.reach(0) - submitted
 	}
 
-	usual := decodeTime("four four four four four", 5)
-	if got := decodeTime("four fives fives fives four", 2); got != 2*usual {
+	usual := decodeTime("four nine four nine four", 5)
+	if got := decodeTime("four fives apple seven four", 2); got != 2*usual {
 		t.Errorf("decode takes %v, and usually %v", got, usual)
 	}
 }

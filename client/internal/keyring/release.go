@@ -24,8 +24,8 @@ func (r *Keyring) Retain(o Order) {
 	r.refs[o.Seed]++
 }
 
-// Recover returns a root's renewed key with a seed from a journal or a receipt, and adds a reference
-// to it. Other processes may still use that key, so its release revokes nothing.
+// Recover returns a root's renewed key with a seed from a journal or a receipt, and adds a
+// reference to it. Other processes may still use that key, so its release revokes nothing.
 func (r *Keyring) Recover(root Order, seed abi.Digest) Order {
 	root.Seed, root.Transient, root.Linger = seed, true, UntilExpiry
 	r.Retain(root)

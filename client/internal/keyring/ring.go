@@ -83,10 +83,10 @@ func (r *Keyring) sharedRing(root Order, plan string, limit int, boot string) *R
 
 // bootID distinguishes the boots of a Linux machine, and is empty elsewhere. Machines that start
 // from one image or cache have the same name, and would all continue the same count.
-var bootID = sync.OnceValue(func() string {
+func bootID() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return strings.TrimSpace(string(id))
-})
+}
 
 // BrainRing is [Keyring.SharedRing] for those Plans of a public Brain that need the ordered keys.
 // The versions of a Brain thus share a key set, if they can.

@@ -15,9 +15,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
-// statedErrors returns the largest error of each output: that of any Plan of a sealed Brain, or that
-// of a public Brain's rounded scores with the given noise. It returns nil for invalid faces, which
-// the check of the Plans refuses.
+// statedErrors returns the largest error of each output: that of any Plan of a sealed Brain, or
+// that of a public Brain's rounded scores with the given noise. It returns nil for invalid faces,
+// which the check of the Plans refuses.
 func (c *checker) statedErrors(args abi.Args, noise fhe.Noise) map[string]float64 {
 	m := c.report.manifest
 	if !m.IsSealed() {

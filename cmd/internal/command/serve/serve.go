@@ -192,6 +192,7 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 
 		at.GarbledBytes = s.GarbledBytes()
 		at.ownKeys = s.OwnKeys()
+		at.confidential = f.confidential
 		return printScoreEndpoint(env, at, described)
 	}
 	s = score.New(*c)

@@ -25,6 +25,8 @@ type scoreEndpoint struct {
 	keyFile string
 	// ownKeys is [score.Server.OwnKeys].
 	ownKeys []string
+	// confidential is set by --confidential-results.
+	confidential bool
 }
 
 func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeResponse) error {
@@ -47,6 +49,10 @@ func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeRespo
 	}
 	if env.JSON {
 		return env.PrintJSON(at)
+	}
+
+	if at.confidential {
+		models.WriteString("results  confidential: keep sealed models' scores from the vendor and the public\n")
 	}
 
 	key := cmp.Or(at.Key, "$"+apikeys.Variable)
