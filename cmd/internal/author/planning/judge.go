@@ -139,6 +139,19 @@ func (t *trial) passes() bool {
 	return ratio <= 1
 }
 
+// passesUnrounded is [trial.passes] without the rounding of a public Brain's clients. Releases up
+// to 0.8.0 did not count it, and their choices must still give the same module.
+func (t *trial) passesUnrounded() bool {
+	if t.seal != nil {
+		return t.passes()
+	}
+
+	_, ratio := worstOutput(t.Outputs, func(i int) float64 {
+		return t.totalError(i) - t.encryption[i] + t.encryption[i]/stated.RoundingGrowth
+	})
+	return ratio <= 1
+}
+
 // fitExcess is like [trial.excess] for constants and series alone.
 func (c *candidate) fitExcess(sealed bool) (index int, ratio float64) {
 	return worstOutput(c.Outputs, func(i int) float64 { return c.Outputs[i].fitError(sealed) })

@@ -184,7 +184,7 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 		// A public Brain must promise some precision, and a sealed one promises none.
 		bits := chosen.ToleranceBits
 		promised := bits >= min(1, t.toleranceBits) && bits <= t.toleranceBits
-		if !t.passes() || !promised {
+		if !t.passesUnrounded() || !promised {
 			return nil, errInaccurate
 		}
 		trials = append(trials, t)
@@ -210,6 +210,13 @@ func (p planner) assemble(
 		b.stored += c.stored + t.roundedEntries(variant)
 		b.Model = c.addTo(m, b.Model, d.sealed())
 		b.Accuracy = append(b.Accuracy, t.accuracy()...)
+
+		if index, ratio := t.excess(); ratio > 1 {
+			o := t.Outputs[index]
+			b.Warnings = append(b.Warnings, fmt.Sprintf("%s: with the rounding of clients, the error is "+
+				"%g, not %g; delete %s to plan again", o.Site, roundUp(t.totalError(index)), o.Accuracy,
+				ChoicesFile))
+		}
 	}
 
 	if err := mergeVectors(m, len(trials)); err != nil {
