@@ -145,7 +145,6 @@ linters:
               desc: use crypto/rand, or take the source as a parameter
         everywhere:
           list-mode: lax
-          allow: [golang.org/x/exp/apidiff] # only the repository's own checks use it
           deny:
             - pkg: math/rand$
               desc: math/rand/v2 in tests, crypto/rand elsewhere

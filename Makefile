@@ -35,7 +35,7 @@ GOLDEN_PACKAGES = $(shell go list ./fhe/... ./plugins/... | grep -v /fhe/cuda)
 
 FUZZ_TIME ?= 30s
 
-# What `make api` records.
+# What `make record-release` records.
 RELEASE ?=
 
 # The seeds that `make sim` plays, and the first of them, which is also the seed of the Python tests.
@@ -374,13 +374,12 @@ sim: ## Simulate clusters with faults: SEEDS (200) seeds from START (1)
 	go run ./test/simulate -seeds $(SEEDS) -start $(START)
 
 .PHONY: check
-check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated code, public API, module files, house rules
+check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated code, schemas, module files, house rules
 	before=$$(git status --porcelain)
 	go mod tidy -diff
 	(cd $(FAULTS) && go mod tidy -diff)
 	(cd examples/go && go mod tidy -diff)
 	tools/lint.sh
-	(cd tools/api && go mod tidy -diff && go test -vet=off ./...)
 	# With the flags that Brains are built with, so that the tests find the standard library compiled.
 	GOFLAGS=-trimpath GOOS=wasip1 GOARCH=wasm go vet $(SDK)
 	go test -count=1 -vet=off ./tools/internal/lint/...
@@ -442,9 +441,9 @@ generate: $(addprefix $(TOOLS)/,$(GENERATORS)) ## Check the schemas, regenerate 
 	go generate ./...
 	go test -count=1 -run '^TestGeneratedCode$$' ./tools/internal/lint -update
 
-.PHONY: api
-api: $(TOOLS)/buf ## Record the public API of a release: RELEASE=COMMIT
-	go -C tools/api run . -release '$(RELEASE)'
+.PHONY: record-release
+record-release: $(TOOLS)/buf ## Record the documented programs and the schemas of a release: RELEASE=COMMIT
+	tools/record-programs.sh '$(RELEASE)' >'test/released/testdata/$(RELEASE).txtar'
 	# The guest of recipes stays in the program from then on.
 	sed -i 's/^sha256:[0-9a-f]*$$/& $(RELEASE)/' internal/recipe/pack/guests/list.txt
 	$(TOOLS)/buf build --exclude-source-info -o proto/image.binpb

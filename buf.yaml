@@ -13,7 +13,7 @@ lint:
     - proto/buf
     - proto/onnx
   disallow_comment_ignores: true
-# proto/image.binpb has the schemas of the last release; `make api` writes it. Validation
+# proto/image.binpb has the schemas of the last release; `make record-release` writes it. Validation
 # rules are compared by tools/internal/compat/rules.
 breaking:
   use:

@@ -55,6 +55,4 @@ if (($#)); then
   lint "$@"
 else
   lint ./... ./test/faults/... ./examples/go/...
-  cd tools/api
-  GOWORK=off lint ./...
 fi

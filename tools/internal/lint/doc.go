@@ -7,5 +7,5 @@
 // checked separately for Linux, Windows, js/wasm and wasip1, because build constraints give each a
 // different import graph.
 //
-// TestPublicAPI compares the public API with the releases; see package compat.
+// A further test compares the schemas' validation rules with those of the last release.
 package lint

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"github.com/cerberus-host/cerberus/tools/internal/compat/rules"
+	"github.com/cerberus-host/cerberus/tools/internal/rules"
 )
 
 // schema makes a message M of package p. A field is written as "name type", then its rules
