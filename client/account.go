@@ -12,39 +12,15 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Account returns the account of an address; the zero address means the client's own. Any other
-// account requires the admin role or permission to spend from it.
-func (c *Client) Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error) {
-	if _, err := c.connect(ctx, false); err != nil {
-		return nil, err
-	}
-	if who.IsZero() {
-		who = c.Address()
-	}
-	resp, err := c.accounts.GetAccount(ctx, &cerberusv1.GetAccountRequest{Address: who[:]})
-	if err != nil {
-		return nil, base.WrapRPC("read account "+who.String(), err)
-	}
-	if !bytes.Equal(resp.GetPurse().GetAddress(), who[:]) {
-		return nil, fmt.Errorf("%w: requested account %s, but the node returned %.20x",
-			ErrVerification, who,
-			resp.GetPurse().GetAddress())
-	}
-	if n := len(resp.GetPurse().GetPayer()); n != 0 && n != abi.AddressBytes {
-		return nil, fmt.Errorf("%w: the payer of account %s has %d bytes", ErrVerification, who, n)
-	}
-	return resp.GetPurse(), nil
-}
-
 // Accounts lists the accounts that are not empty or have a budget, sorted by address. It needs the
 // admin role.
 func (c *Client) Accounts(ctx context.Context) ([]*cerberusv1.Purse, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
 	var list []*cerberusv1.Purse
 	for after := []byte(nil); ; {
-		resp, err := c.accounts.ListAccounts(ctx, &cerberusv1.ListAccountsRequest{After: after})
+		resp, err := c.conn.Accounts.ListAccounts(ctx, &cerberusv1.ListAccountsRequest{After: after})
 		if err != nil {
 			return nil, base.WrapRPC("list accounts", err)
 		}
@@ -66,23 +42,23 @@ func (c *Client) Accounts(ctx context.Context) ([]*cerberusv1.Purse, error) {
 func (c *Client) SetBudget(
 	ctx context.Context, who, payer abi.Address, monthlyWork uint64,
 ) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
 	req := &cerberusv1.SetBudgetRequest{Address: who[:], MonthlyWork: monthlyWork}
 	if !payer.IsZero() {
 		req.Payer = payer[:]
 	}
-	_, err := c.accounts.SetBudget(ctx, req)
+	_, err := c.conn.Accounts.SetBudget(ctx, req)
 	return base.WrapRPC("set the budget", err)
 }
 
 // EraseNames removes an address from all of the cluster's receipt records. It needs the admin role.
 func (c *Client) EraseNames(ctx context.Context, who abi.Address) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.accounts.EraseNames(ctx, &cerberusv1.EraseNamesRequest{Address: who[:]})
+	_, err := c.conn.Accounts.EraseNames(ctx, &cerberusv1.EraseNamesRequest{Address: who[:]})
 	return base.WrapRPC("erase the address", err)
 }
 
@@ -92,12 +68,12 @@ func (c *Client) EraseNames(ctx context.Context, who abi.Address) error {
 func (c *Client) BookedReceipts(
 	ctx context.Context, req *cerberusv1.ListReceiptsRequest, each func(*cerberusv1.Receipt) error,
 ) (oldest uint64, err error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return 0, err
 	}
 	req = proto.CloneOf(req)
 	for {
-		resp, err := c.accounts.ListReceipts(ctx, req)
+		resp, err := c.conn.Accounts.ListReceipts(ctx, req)
 		if err != nil {
 			return 0, base.WrapRPC("list receipts", err)
 		}
@@ -121,10 +97,10 @@ func (c *Client) BookedReceipts(
 func (c *Client) BookedReceipt(
 	ctx context.Context, req *cerberusv1.GetReceiptRequest,
 ) (*cerberusv1.GetReceiptResponse, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
-	resp, err := c.accounts.GetReceipt(ctx, req)
+	resp, err := c.conn.Accounts.GetReceipt(ctx, req)
 	if err != nil {
 		return nil, base.WrapRPC("get the receipt", err)
 	}

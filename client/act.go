@@ -22,7 +22,7 @@ func (c *Client) Act(ctx context.Context, what typed.What) (*cerberusv1.ActRespo
 	if err != nil {
 		return nil, err
 	}
-	signature := c.identity.Sign(d.Digest())
+	signature := c.conn.Identity.Sign(d.Digest())
 	return c.ActSigned(ctx, d, signature[:])
 }
 
@@ -32,15 +32,15 @@ func (c *Client) Act(ctx context.Context, what typed.What) (*cerberusv1.ActRespo
 func (c *Client) TypedData(
 	ctx context.Context, from abi.Address, what typed.What,
 ) (*typed.Data, error) {
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
 	d := &typed.Data{
-		Cluster: conn.id, From: from, What: what,
-		Expires: uint64(c.now().Add(signedActFor).Unix()),
+		Cluster: conn.ID, From: from, What: what,
+		Expires: uint64(c.conn.Now().Add(signedActFor).Unix()),
 	}
-	if _, err := io.ReadFull(c.rand, d.Nonce[:]); err != nil {
+	if _, err := io.ReadFull(c.conn.Rand, d.Nonce[:]); err != nil {
 		return nil, fmt.Errorf("generate nonce: %w", err)
 	}
 	return d, nil
@@ -50,16 +50,16 @@ func (c *Client) TypedData(
 func (c *Client) ActSigned(
 	ctx context.Context, d *typed.Data, signature []byte,
 ) (*cerberusv1.ActResponse, error) {
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
 	signature = typed.Canonical(signature)
-	switch now := uint64(c.now().Unix()); {
-	case d.Cluster != conn.id:
+	switch now := uint64(c.conn.Now().Unix()); {
+	case d.Cluster != conn.ID:
 		return nil, fmt.Errorf("%w: the transaction was signed for cluster %x, but the node belongs to "+
 			"%x", ErrUsage,
-			d.Cluster, conn.id)
+			d.Cluster, conn.ID)
 	case d.Expires <= now:
 		return nil, fmt.Errorf("%w: the signed data expired at %s: create and sign it again", ErrUsage,
 			time.Unix(int64(d.Expires), 0).UTC().Format(time.RFC3339))
@@ -73,7 +73,7 @@ func (c *Client) ActSigned(
 	if err := writeAct(req, d.What); err != nil {
 		return nil, err
 	}
-	resp, err := c.accounts.Act(ctx, req)
+	resp, err := c.conn.Accounts.Act(ctx, req)
 	return resp, base.WrapRPC(doing(d.What), err)
 }
 

@@ -34,7 +34,7 @@ func (c *Client) RegisterFrom(
 		return nil, fmt.Errorf("%w: Brain %s is sealed, and registering it would make its model public: "+
 			"use `cerberus seal publish`", ErrUsage, m.Name)
 	}
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -44,17 +44,17 @@ func (c *Client) RegisterFrom(
 		}
 	}
 	digest := abi.SumDigest(module)
-	_, err = c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, digest, module,
-		nil, c.transfer(ctx, "upload module"))
+	_, err = c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, digest, module,
+		nil, c.conn.Progress(ctx, "upload module"))
 	if err != nil {
 		return nil, base.WrapRPC("upload module", err)
 	}
 	c.event(ctx, Event{Phase: "register", Detail: m.Name})
-	resp, err := c.brains.RegisterModule(ctx, &cerberusv1.RegisterModuleRequest{
+	resp, err := c.conn.Brains.RegisterModule(ctx, &cerberusv1.RegisterModuleRequest{
 		Brain: uint32(number), ModuleDigest: digest[:],
 	})
 	if err != nil {
-		return nil, adviseUpgrade(base.WrapRPC("register module", err), m, int(conn.status.GetLevel()))
+		return nil, adviseUpgrade(base.WrapRPC("register module", err), m, int(conn.Status.GetLevel()))
 	}
 	return resp.GetVersion(), nil
 }
@@ -71,7 +71,7 @@ func adviseUpgrade(err error, m *abi.Manifest, clusterLevel int) error {
 
 // uploadModel uploads each part of a model after checking it against the manifest.
 func (c *Client) uploadModel(ctx context.Context, m *abi.Model, model io.Reader) error {
-	progress, done := c.transfer(ctx, "upload model"), int64(0)
+	progress, done := c.conn.Progress(ctx, "upload model"), int64(0)
 	var buffer []byte
 	for i, part := range m.Blobs() {
 		// One more byte at the end reveals a model that is too long.
@@ -88,7 +88,7 @@ func (c *Client) uploadModel(ctx context.Context, m *abi.Model, model io.Reader)
 			return fmt.Errorf("%w: the model does not match %s, which the manifest pins: build again",
 				ErrUsage, part.Digest)
 		}
-		_, err = c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODEL, part.Digest, buffer[:n], nil,
+		_, err = c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODEL, part.Digest, buffer[:n], nil,
 			func(sent, total int64) { progress(done+sent, m.Size()-part.Bytes+total) })
 		if err != nil {
 			return base.WrapRPC("upload model", err)
@@ -119,20 +119,20 @@ func (c *Client) Activate(ctx context.Context, number abi.BrainID, module abi.Di
 
 // Retire takes all versions of a Brain out of service.
 func (c *Client) Retire(ctx context.Context, number abi.BrainID) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.brains.RetireBrain(ctx, &cerberusv1.RetireBrainRequest{Brain: uint32(number)})
+	_, err := c.conn.Brains.RetireBrain(ctx, &cerberusv1.RetireBrainRequest{Brain: uint32(number)})
 	return base.WrapRPC("retire Brain", err)
 }
 
 // SetQuorum sets how many validators must agree on the proofs of a Brain's tasks, at most 32; 0
 // means the cluster's default. The caller must be the Brain's author or an admin.
 func (c *Client) SetQuorum(ctx context.Context, number abi.BrainID, validators uint32) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.brains.SetBrainQuorum(ctx, &cerberusv1.SetBrainQuorumRequest{
+	_, err := c.conn.Brains.SetBrainQuorum(ctx, &cerberusv1.SetBrainQuorumRequest{
 		Brain: uint32(number), VerdictQuorum: validators,
 	})
 	return base.WrapRPC("set quorum", err)
@@ -159,7 +159,7 @@ func (c *Client) Tasks(ctx context.Context, all bool, limit int) ([]*cerberusv1.
 func (c *Client) TasksBefore(
 	ctx context.Context, all bool, limit int, before uint64,
 ) (tasks []*cerberusv1.Task, next uint64, err error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, 0, err
 	}
 	if limit < 1 || limit > TasksListedMax {
@@ -171,7 +171,7 @@ func (c *Client) TasksBefore(
 		self := c.Address()
 		req.Client = self[:]
 	}
-	resp, err := c.tasks.ListTasks(ctx, req)
+	resp, err := c.conn.Tasks.ListTasks(ctx, req)
 	if err != nil {
 		return nil, 0, base.WrapRPC("list tasks", err)
 	}
@@ -184,10 +184,10 @@ func (c *Client) TasksBefore(
 
 // Task returns one task of this client, or any task for an admin.
 func (c *Client) Task(ctx context.Context, id abi.TaskID) (*cerberusv1.Task, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
-	resp, err := c.tasks.GetTask(ctx, &cerberusv1.GetTaskRequest{Id: id[:]})
+	resp, err := c.conn.Tasks.GetTask(ctx, &cerberusv1.GetTaskRequest{Id: id[:]})
 	if err != nil {
 		return nil, base.WrapRPC("get task", err)
 	}
@@ -196,17 +196,17 @@ func (c *Client) Task(ctx context.Context, id abi.TaskID) (*cerberusv1.Task, err
 
 // Cancel cancels a task of this client that has not ended.
 func (c *Client) Cancel(ctx context.Context, id abi.TaskID) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.tasks.CancelTask(ctx, &cerberusv1.CancelTaskRequest{Id: id[:]})
+	_, err := c.conn.Tasks.CancelTask(ctx, &cerberusv1.CancelTaskRequest{Id: id[:]})
 	return base.WrapRPC("cancel task", err)
 }
 
 // Roles lists the accounts that hold roles, sorted by address, and reports whether accounts without
 // a role may act as clients.
 func (c *Client) Roles(ctx context.Context) (*cerberusv1.ListRolesResponse, error) {
-	resp, err := c.nodes.ListRoles(ctx, &cerberusv1.ListRolesRequest{})
+	resp, err := c.conn.Nodes.ListRoles(ctx, &cerberusv1.ListRolesRequest{})
 	return resp, base.WrapRPC("list roles", err)
 }
 
@@ -214,10 +214,10 @@ func (c *Client) Roles(ctx context.Context) (*cerberusv1.ListRolesResponse, erro
 func (c *Client) SetRole(
 	ctx context.Context, account abi.Address, role cerberusv1.Role, grant bool,
 ) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.nodes.SetRole(ctx, &cerberusv1.SetRoleRequest{
+	_, err := c.conn.Nodes.SetRole(ctx, &cerberusv1.SetRoleRequest{
 		Address: account[:], Role: role, Grant: grant,
 	})
 	return base.WrapRPC("set role", err)

@@ -23,7 +23,7 @@ func apiOf(fields, methods reflect.Type) (api []string) {
 	return api
 }
 
-// TestAliases pins the API of the two aliases, which the comparison with the releases cannot see.
+// TestAliases pins the fields and methods that the comments of two aliases list.
 func TestAliases(t *testing.T) {
 	problem := reflect.TypeFor[client.Problem]()
 	want := []string{"Code string", "Values map[string]string", "Error func() string"}
@@ -47,15 +47,20 @@ func TestAliases(t *testing.T) {
 // TestProblemCodes compares the documented codes with those that the internal packages report.
 func TestProblemCodes(t *testing.T) {
 	for want, got := range map[string]string{
-		client.ProblemNoKey:       base.ProblemNoKey,
-		client.ProblemNotAsked:    base.ProblemNotAsked,
-		client.ProblemSigner:      base.ProblemSigner,
-		client.ProblemOneNode:     base.ProblemOneNode,
-		client.ProblemPrice:       base.ProblemPrice,
-		client.ProblemRefused:     base.ProblemRefused,
-		client.ProblemStore:       base.ProblemStore,
-		client.ProblemUnreachable: base.ProblemUnreachable,
-		client.ProblemWithheld:    base.ProblemWithheld,
+		client.ProblemBrainChanged:       base.ProblemBrainChanged,
+		client.ProblemCertificateChanged: base.ProblemCertificateChanged,
+		client.ProblemClusterChanged:     base.ProblemClusterChanged,
+		client.ProblemLibraryChanged:     base.ProblemLibraryChanged,
+		client.ProblemSetupChanged:       base.ProblemSetupChanged,
+		client.ProblemNoKey:              base.ProblemNoKey,
+		client.ProblemNotAsked:           base.ProblemNotAsked,
+		client.ProblemSigner:             base.ProblemSigner,
+		client.ProblemOneNode:            base.ProblemOneNode,
+		client.ProblemPrice:              base.ProblemPrice,
+		client.ProblemRefused:            base.ProblemRefused,
+		client.ProblemStore:              base.ProblemStore,
+		client.ProblemUnreachable:        base.ProblemUnreachable,
+		client.ProblemWithheld:           base.ProblemWithheld,
 	} {
 		if got != want {
 			t.Errorf("got the code %q, want %q", got, want)

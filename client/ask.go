@@ -106,7 +106,7 @@ type Result struct {
 // ask again or stop asking because of one. For exact trees and linear models they may see one
 // decision for each row: see SECURITY.md.
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	if b.language != nil {
 		return b.askLanguage(ctx, request, false)
 	}
@@ -136,7 +136,7 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 // Plain answers the request by evaluating the registered Program on plaintext, on this
 // machine: nothing is encrypted and nothing is sent. It is the reference for [Brain.Ask].
 func (b *Brain) Plain(ctx context.Context, request []byte) (_ Answer, err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	if b.language != nil {
 		r, err := b.askLanguage(ctx, request, true)
 		if err != nil {

@@ -304,7 +304,7 @@ func (b *Brain) attested(
 		return nil, err
 	}
 	node := func(d abi.Digest, limit int64) ([]byte, error) {
-		return b.client.download(ctx, d, limit)
+		return b.client.conn.Download(ctx, d, limit)
 	}
 	if err := b.client.commitKeys(ctx, m, got.Statement, []Source{node}); err != nil {
 		return nil, err
@@ -397,7 +397,7 @@ func (c *Client) fetchBundle(ctx context.Context, task *cerberusv1.Task) ([]byte
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w: bundle: %w", ErrVerification, ErrAttestation, err)
 	}
-	raw, err := c.download(ctx, digest, int64(bundle.BytesMax))
+	raw, err := c.conn.Download(ctx, digest, int64(bundle.BytesMax))
 	if err != nil {
 		return nil, base.WrapRPC("download attestation", err)
 	}
@@ -406,7 +406,7 @@ func (c *Client) fetchBundle(ctx context.Context, task *cerberusv1.Task) ([]byte
 
 // fetchSetup downloads a setup's verifying key, whose digest is the setup's.
 func (c *Client) fetchSetup(ctx context.Context, d abi.Digest, limit int64) ([]byte, error) {
-	key, err := c.download(ctx, d, limit)
+	key, err := c.conn.Download(ctx, d, limit)
 	if err != nil {
 		return nil, base.WrapRPC("download verifying key", err)
 	}

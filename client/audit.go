@@ -15,11 +15,11 @@ const auditRecordsMax = 1 << 16
 func (c *Client) AuditRecords(
 	ctx context.Context, after uint64,
 ) (list []*cerberusv1.AuditRecord, latest uint64, err error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, 0, err
 	}
 	for len(list) < auditRecordsMax {
-		resp, err := c.nodes.ListAuditRecords(ctx, &cerberusv1.ListAuditRecordsRequest{After: after})
+		resp, err := c.conn.Nodes.ListAuditRecords(ctx, &cerberusv1.ListAuditRecordsRequest{After: after})
 		if err != nil {
 			return nil, 0, base.WrapRPC("read the audit log", err)
 		}

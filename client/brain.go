@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/voucher"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/runtime"
@@ -103,7 +104,7 @@ type Brain struct {
 	info    *cerberusv1.ModuleVersion
 	attest  AttestMode
 	regions []string
-	cluster [clusterIDBytes]byte
+	cluster [connection.ClusterIDBytes]byte
 	// checkedKey is the name of the key that keyName replaces in an unchecked mode.
 	checkedKey string
 	// setup is the digest of the setup that the cluster proves under; zero if it has none.
@@ -172,7 +173,7 @@ func (b *Brain) About(language string) about.Words {
 // against the pins, fetches module and model and checks their digests. The context bounds
 // the call only. The Brain may be sealed ([Brain.Sealed]).
 func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Brain, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	name, pin, err := parseRef(ref)
 	if err != nil {
 		return nil, err
@@ -196,8 +197,8 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		return nil, err
 	}
 	// Accepting a new module does not waive proofs.
-	accept := opts.AcceptNew && (!status.setup.IsZero() || opts.Attest.unproven())
-	if err := c.pinSetup(status.cluster, status.setup, accept); err != nil {
+	accept := opts.AcceptNew && (!status.Setup.IsZero() || opts.Attest.unproven())
+	if err := c.conn.PinSetup(status.Cluster, status.Setup, accept); err != nil {
 		return nil, err
 	}
 	found, s, err := c.findAny(ctx, name, pin,
@@ -210,11 +211,11 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 			ErrUsage, name)
 	}
 	if pin == nil && !opts.AcceptNew {
-		found = c.preferPinned(status.cluster, name, found)
+		found = c.preferPinned(status.Cluster, name, found)
 	}
 	c.noticeKept(ctx, name, found)
 	if pin == nil {
-		err := c.pinModule(status.cluster, name, found.module, opts.AcceptNew)
+		err := c.conn.PinModule(status.Cluster, name, found.module, opts.AcceptNew)
 		if err != nil && s != nil {
 			err = c.adviseOnVersion(ctx, s, err)
 		}
@@ -226,9 +227,9 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		client: c, number: abi.BrainID(found.GetBrain().GetNumber()),
 		name: found.GetBrain().GetName(), keyName: cmp.Or(opts.Key, DefaultKey),
 		module: found.module, info: found.version,
-		attest: opts.Attest, regions: regions, cluster: status.id, setup: status.setup,
+		attest: opts.Attest, regions: regions, cluster: status.ID, setup: status.Setup,
 		development: opts.AllowDevelopmentSetup, guestTime: opts.GuestTime,
-		level: status.status.GetLevel(), outsource: opts.Outsource,
+		level: status.Status.GetLevel(), outsource: opts.Outsource,
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
 		wallet: c.newWallet(opts.Payment), mu: ctxmutex.New(), plans: make(map[planKey]*derived),
 		again: newRepeater(), shareable: opts.Shareable,
@@ -283,7 +284,7 @@ func (b *Brain) load(ctx context.Context, ahead *preload) error {
 		return nil
 	}
 	b.client.event(ctx, Event{Phase: phases.FetchModel})
-	model, err := b.client.cached(ctx, b.manifest.Model.Digest, b.manifest.Model.Bytes)
+	model, err := b.client.conn.Cached(ctx, b.manifest.Model.Digest, b.manifest.Model.Bytes)
 	if err != nil {
 		return fmt.Errorf("fetch model: %w", err)
 	}
@@ -304,23 +305,6 @@ func (c *Client) params(name string) (*fhe.Params, error) {
 	}
 	return p, nil
 }
-
-// cached returns a blob from the store's cache, or downloads and caches it. The digest is
-// checked either way.
-func (c *Client) cached(ctx context.Context, d abi.Digest, limit int64) ([]byte, error) {
-	name := cacheName(d)
-	if data, err := c.store.Read(name); err == nil && abi.SumDigest(data).Equal(d) {
-		return data, nil
-	}
-	data, err := c.download(ctx, d, limit)
-	if err != nil {
-		return nil, base.WrapRPC("download "+d.Short(), err)
-	}
-	return data, c.store.Write(name, data)
-}
-
-// cacheName returns the name of a cached blob in the store.
-func cacheName(d abi.Digest) string { return "cache/blobs/" + hexName(d) }
 
 // parseRef splits "NAME@sha256:…"; the pin is nil if there is none.
 func parseRef(ref string) (string, *abi.Digest, error) {

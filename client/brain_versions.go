@@ -22,7 +22,7 @@ func (c *Client) ActivateKeepingPrevious(
 	if err := c.needKeptVersions(ctx, "keeping the previous version"); err != nil {
 		return err
 	}
-	_, err := c.brains.ActivateModule(ctx, &cerberusv1.ActivateModuleRequest{
+	_, err := c.conn.Brains.ActivateModule(ctx, &cerberusv1.ActivateModuleRequest{
 		Brain: uint32(number), ModuleDigest: module[:], KeepPrevious: true,
 	})
 	return base.WrapRPC("activate module", err)
@@ -33,10 +33,10 @@ func (c *Client) ActivateKeepingPrevious(
 func (c *Client) ActivateWithdrawingPrevious(
 	ctx context.Context, number abi.BrainID, module abi.Digest,
 ) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.brains.ActivateModule(ctx, &cerberusv1.ActivateModuleRequest{
+	_, err := c.conn.Brains.ActivateModule(ctx, &cerberusv1.ActivateModuleRequest{
 		Brain: uint32(number), ModuleDigest: module[:],
 	})
 	return base.WrapRPC("activate module", err)
@@ -70,13 +70,13 @@ func (c *Client) checkReplacement(
 		return nil
 	}
 
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
 
 	keep := "pass --keep-previous"
-	if conn.status.GetLevel() < level.KeptVersions {
+	if conn.Status.GetLevel() < level.KeptVersions {
 		keep = "upgrade all nodes, run `cerberus cluster upgrade` and " + keep
 	}
 
@@ -114,7 +114,7 @@ func (c *Client) RetireVersion(ctx context.Context, number abi.BrainID, module a
 	if err := c.needKeptVersions(ctx, "retiring a single version"); err != nil {
 		return err
 	}
-	_, err := c.brains.RetireBrain(ctx, &cerberusv1.RetireBrainRequest{
+	_, err := c.conn.Brains.RetireBrain(ctx, &cerberusv1.RetireBrainRequest{
 		Brain: uint32(number), ModuleDigest: module[:],
 	})
 	return base.WrapRPC("retire version", err)
@@ -123,11 +123,11 @@ func (c *Client) RetireVersion(ctx context.Context, number abi.BrainID, module a
 // needKeptVersions checks the cluster's level. The node cannot be left to do so: an older one would
 // ignore the new field, and withdraw the previous version or retire the whole Brain.
 func (c *Client) needKeptVersions(ctx context.Context, action string) error {
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
-	if has := conn.status.GetLevel(); has < level.KeptVersions {
+	if has := conn.Status.GetLevel(); has < level.KeptVersions {
 		return fmt.Errorf("%w: the cluster has level %d, and %s needs level %d: upgrade all nodes and "+
 			"run `cerberus cluster upgrade`", ErrRefused, has, action, level.KeptVersions)
 	}
@@ -144,7 +144,7 @@ type found struct {
 
 // lookUp asks the node for a Brain, and refuses a pin that is neither active nor kept.
 func (c *Client) lookUp(ctx context.Context, name string, pin *abi.Digest) (*found, error) {
-	resp, err := c.brains.GetBrain(ctx, brainKey(name))
+	resp, err := c.conn.Brains.GetBrain(ctx, brainKey(name))
 	if err != nil {
 		return nil, base.WrapRPC("find Brain "+name, err)
 	}

@@ -57,7 +57,7 @@ func (b *Brain) submitPaid(
 		return nil, fmt.Errorf("pay for %s: %w", b.name, err)
 	}
 	var sends atomic.Int32
-	resp, err := b.client.tasks.SubmitTask(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+	resp, err := b.client.conn.Tasks.SubmitTask(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(httptrace.GotConnInfo) { sends.Add(1) },
 	}), req)
 	err = base.WrapRPC("submit task", err)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/host/identity"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -31,7 +32,7 @@ func newSecureNode(t *testing.T) *secureNode {
 	n := &secureNode{}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(&statusNode{
-		status: &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, clusterIDBytes)},
+		status: &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)},
 	}))
 	server := httptest.NewUnstartedServer(mux)
 	server.EnableHTTP2 = true
@@ -114,7 +115,7 @@ func TestNodeIsPinnedAtFirstContact(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.transport.Authorities = pool
+		c.conn.Transport.Authorities = pool
 		_, err = c.Connect(t.Context(), step.accept)
 		if !errors.Is(err, step.want) || (err != nil && errors.Is(err, ErrUnreachable)) {
 			t.Errorf("step %d: %v, want %v", i, err, step.want)
@@ -140,7 +141,7 @@ func TestAnotherNodeIsAcceptedOnce(t *testing.T) {
 		if _, err := c.Connect(t.Context(), true); err != nil {
 			t.Fatal(err)
 		}
-		c.transport.CloseIdle()
+		c.conn.Transport.CloseIdle()
 	}
 	node.current.Store(ownCertificate(t, 0))
 	if _, err := c.Nodes(t.Context()); !errors.Is(err, ErrChanged) {

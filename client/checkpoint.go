@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/history"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -30,15 +31,15 @@ type Checkpoint struct {
 // not extend the stored one, the error wraps [ErrVerification] and [ErrChanged]: receipts were
 // changed or dropped, or the cluster was restored from a backup.
 func (c *Client) Checkpoint(ctx context.Context) (*Checkpoint, error) {
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
-	last, err := c.lastCheckpoint(conn.cluster)
+	last, err := c.lastCheckpoint(conn.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	now, err := c.checkpointSince(ctx, conn.cluster, last)
+	now, err := c.checkpointSince(ctx, conn.Cluster, last)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +50,7 @@ func (c *Client) Checkpoint(ctx context.Context) (*Checkpoint, error) {
 // their hashes, against which `cerberus verify` checks receipts offline.
 func (c *Client) ExportCheckpoint(ctx context.Context) (*Checkpoint, []byte, error) {
 	// A node reuses a recent checkpoint unless the caller needs a larger one.
-	_, err := c.accounts.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{Since: receipt.SizeMax})
+	_, err := c.conn.Accounts.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{Since: receipt.SizeMax})
 	if err != nil {
 		return nil, nil, base.WrapRPC("get the receipt root", err)
 	}
@@ -62,7 +63,7 @@ func (c *Client) ExportCheckpoint(ctx context.Context) (*Checkpoint, []byte, err
 	}
 	for first := uint64(0); first < now.Size; first += receipt.PageLength {
 		c.event(ctx, Event{Phase: "read hashes", Done: int64(first), Total: int64(now.Size)})
-		page, err := c.history.GetReceiptHashes(ctx, &cerberusv1.GetReceiptHashesRequest{
+		page, err := c.conn.History.GetReceiptHashes(ctx, &cerberusv1.GetReceiptHashesRequest{
 			Page:     uint32(first / receipt.PageLength),
 			RootOnly: now.Size-first > history.DetailedPages*receipt.PageLength,
 		})
@@ -88,9 +89,9 @@ func (c *Client) ExportCheckpoint(ctx context.Context) (*Checkpoint, []byte, err
 
 // lastCheckpoint returns the stored checkpoint of a cluster, or one of size 0 if there is none.
 func (c *Client) lastCheckpoint(cluster string) (*receipt.Checkpoint, error) {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	known, err := readTable[string](c.store, checkpointsLock)
+	c.conn.PinsMu.Lock()
+	defer c.conn.PinsMu.Unlock()
+	known, err := connection.ReadTable[string](c.conn.Store, checkpointsLock)
 	if err != nil {
 		return nil, err
 	}
@@ -100,14 +101,14 @@ func (c *Client) lastCheckpoint(cluster string) (*receipt.Checkpoint, error) {
 	}
 	last, err := receipt.ParseCheckpoint(text)
 	if err != nil {
-		return nil, corruptTable(checkpointsLock, err)
+		return nil, connection.CorruptTable(checkpointsLock, err)
 	}
 	return last, nil
 }
 
 // keepCheckpoint stores a checkpoint, unless another call has stored a later one.
 func (c *Client) keepCheckpoint(now *receipt.Checkpoint) error {
-	return updateTable(c, checkpointsLock, func(known map[string]string) (bool, error) {
+	return connection.UpdateTable(c.conn, checkpointsLock, func(known map[string]string) (bool, error) {
 		if old, err := receipt.ParseCheckpoint(known[now.Cluster]); err == nil && old.Size >= now.Size {
 			return false, nil
 		}
@@ -120,7 +121,7 @@ func (c *Client) keepCheckpoint(now *receipt.Checkpoint) error {
 func (c *Client) checkpointSince(
 	ctx context.Context, cluster string, last *receipt.Checkpoint,
 ) (*Checkpoint, error) {
-	resp, err := c.accounts.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{Since: last.Size})
+	resp, err := c.conn.Accounts.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{Since: last.Size})
 	if err != nil {
 		return nil, base.WrapRPC("get the receipt root", err)
 	}

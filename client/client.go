@@ -4,22 +4,18 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"connectrpc.com/connect"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/keyring"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
@@ -27,13 +23,10 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
-	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/sysinfo"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // DefaultNode is the address of a node on this machine.
@@ -44,12 +37,6 @@ const NodesMax = transport.NodesMax
 
 // DefaultRetryTimeout is the default of [Config.RetryTimeout], three minutes.
 const DefaultRetryTimeout = retry.DefaultTimeout
-
-// clusterIDBytes is the length of a cluster's id.
-const clusterIDBytes = 32
-
-// readyPause is the polling interval for a node that is not ready yet.
-const readyPause = 200 * time.Millisecond
 
 // Config configures a [Client]. Every field is optional.
 type Config struct {
@@ -99,24 +86,13 @@ type Config struct {
 
 // Client talks to one cluster, at one node at a time. It is safe for concurrent use.
 type Client struct {
-	// node is [Config.Node], and addresses holds the base URLs in it.
-	node      string
-	addresses []string
+	conn *connection.Conn
 	// config is the caller's, for [Client.WithIdentity].
 	config Config
-
-	// env has the identity, store, randomness and clock for the internal packages.
-	env base.Env
-
-	// store wraps overlay, which wraps the store of the config.
-	store   Store
-	overlay *overlayStore
 
 	sandbox *runtime.Runtime
 	// ownSandbox reports that Close must close the sandbox.
 	ownSandbox atomic.Bool
-	rand       io.Reader
-	now        func() time.Time
 	// freeMemory and freeDisk are replaced in tests.
 	freeMemory func() int64
 	freeDisk   func(dir string) (int64, error)
@@ -135,37 +111,12 @@ type Client struct {
 	// comparing is held while key commitments are compared with their key set.
 	comparing ctxmutex.Mutex
 
-	identity  *identity.Key
-	transport *transport.Cluster
-
-	nodes  cerberusv1connect.NodeServiceClient
-	blobs  cerberusv1connect.BlobServiceClient
-	brains cerberusv1connect.BrainServiceClient
-	tasks  cerberusv1connect.TaskServiceClient
-	// libraries is for publishing libraries. Questions use connections to single nodes.
-	libraries cerberusv1connect.LibraryServiceClient
-	seals     cerberusv1connect.SealServiceClient
-	studies   cerberusv1connect.StudyServiceClient
-	accounts  cerberusv1connect.AccountServiceClient
-	network   cerberusv1connect.NetworkServiceClient
-	debug     cerberusv1connect.DebugServiceClient
-	times     cerberusv1connect.TimeServiceClient
-	pools     cerberusv1connect.PoolServiceClient
-	exams     cerberusv1connect.ExamServiceClient
-	history   cerberusv1connect.CheckpointServiceClient
-	workers   cerberusv1connect.WorkerServiceClient
-
 	// downloadedAtOnce is the size in bytes up to which a library's texts are downloaded at its first
 	// question.
 	downloadedAtOnce int64
 	// checkOneIn is the mean number of library searches per spot check of the node; 0 disables all
 	// checks but the first.
 	checkOneIn int
-
-	// lockMu guards the pins in the store, and acceptNodes, the addresses at which another node may
-	// take the place of the pinned one.
-	lockMu      sync.Mutex
-	acceptNodes []string
 
 	// answerMemories has an [exchange.AnswerMemory] for each author's address.
 	answerMemories sync.Map
@@ -198,37 +149,31 @@ func New(cfg Config) (*Client, error) { return newClient(cfg, cfg.Identity) }
 // newClient creates a client that signs with key, or with the store's key if that is nil.
 func newClient(cfg Config, key *identity.Key) (*Client, error) {
 	cfg.Node = cmp.Or(cfg.Node, DefaultNode)
-	nodes, err := transport.ParseNodes(cfg.Node)
-	if err != nil {
-		return nil, err
-	}
 	if cfg.Store == nil {
 		cfg.Store = NewMemStore()
 	}
-	overlay := &overlayStore{Store: cfg.Store}
+
+	conn, err := connection.New(connection.Config{
+		Env: cfg.env(key), Node: cfg.Node,
+		Transport: transport.Config{
+			Transport: cfg.Transport, RetryTimeout: cfg.RetryTimeout, MaxStaleness: cfg.MaxStaleness,
+			TracerProvider: cfg.TracerProvider, AnswerBytesMax: blind.ForestAnswerBytesMax,
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+
 	c := &Client{
-		node: cfg.Node, addresses: transport.URLs(nodes), store: tellingStore{overlay}, overlay: overlay,
-		sandbox: cfg.Sandbox, rand: cfg.Rand, now: cfg.Now,
-		insecure:    cfg.AllowInsecureParams,
+		conn: conn, config: cfg, sandbox: cfg.Sandbox, insecure: cfg.AllowInsecureParams,
 		development: cfg.AllowDevelopmentSetup, downloadedAtOnce: downloadedAtOnce,
-		checkOneIn: checkOneIn, comparing: ctxmutex.New(), config: cfg, identity: key,
+		checkOneIn: checkOneIn, comparing: ctxmutex.New(), freeMemory: freeMemory,
+		freeDisk: sysinfo.FreeDisk, effort: func() effort { return beginEffort(conn.Now) },
 	}
 	if c.compilers = cfg.Compilers; c.compilers == nil {
 		c.compilers = squeeze.Versions()
 	}
-	if c.rand == nil {
-		c.rand = rand.Reader
-	}
-	if c.now == nil {
-		c.now = time.Now
-	}
-	c.freeMemory, c.freeDisk = freeMemory, sysinfo.FreeDisk
-	c.effort = func() effort { return beginEffort(c.now) }
-	if c.identity == nil {
-		if c.identity, err = c.loadIdentity(); err != nil {
-			return nil, err
-		}
-	}
+
 	if c.sandbox == nil {
 		if c.sandbox, err = runtime.New(context.Background(), runtime.Config{}); err != nil {
 			return nil, fmt.Errorf("open sandbox: %w", err)
@@ -236,41 +181,25 @@ func newClient(cfg Config, key *identity.Key) (*Client, error) {
 		c.ownSandbox.Store(true)
 	}
 
-	c.env = base.Env{Identity: c.identity, Store: c.store, Rand: c.rand, Now: c.now}
-	if cfg.OnEvent != nil {
-		c.env.OnEvent = func(e base.Event) { cfg.OnEvent(Event(e)) }
-	}
-	c.dial(cfg, nodes)
-	c.keyring = keyring.New(&c.env, c.blobs)
+	c.keyring = keyring.New(&conn.Env, conn.Blobs)
 	c.keyring.CheckDisk = c.checkDisk
 	return c, nil
 }
 
-// dial creates the transports and the clients of the services.
-func (c *Client) dial(cfg Config, nodes []*url.URL) {
-	c.transport = transport.New(transport.Config{
-		Env: &c.env, Nodes: nodes, PinNode: c.pinNode, AnswerBytesMax: blind.ForestAnswerBytesMax,
-		Transport: cfg.Transport, RetryTimeout: cfg.RetryTimeout, MaxStaleness: cfg.MaxStaleness,
-		TracerProvider: cfg.TracerProvider,
-	})
+// env returns the environment of a client, with the defaults for its randomness and its clock.
+func (cfg *Config) env(key *identity.Key) base.Env {
+	env := base.Env{Identity: key, Store: cfg.Store, Rand: cfg.Rand, Now: cfg.Now}
+	if env.Rand == nil {
+		env.Rand = rand.Reader
+	}
+	if env.Now == nil {
+		env.Now = time.Now
+	}
 
-	httpClient, opts := c.transport.HTTP, c.transport.Options
-	c.nodes = cerberusv1connect.NewNodeServiceClient(httpClient, c.addresses[0], opts)
-	c.blobs = cerberusv1connect.NewBlobServiceClient(httpClient, c.addresses[0], opts)
-	c.brains = cerberusv1connect.NewBrainServiceClient(httpClient, c.addresses[0], opts)
-	c.tasks = cerberusv1connect.NewTaskServiceClient(httpClient, c.addresses[0], opts)
-	c.libraries = cerberusv1connect.NewLibraryServiceClient(httpClient, c.addresses[0], opts)
-	c.seals = cerberusv1connect.NewSealServiceClient(httpClient, c.addresses[0], opts)
-	c.studies = cerberusv1connect.NewStudyServiceClient(httpClient, c.addresses[0], opts)
-	c.accounts = cerberusv1connect.NewAccountServiceClient(httpClient, c.addresses[0], opts)
-	c.network = cerberusv1connect.NewNetworkServiceClient(httpClient, c.addresses[0], opts)
-	c.debug = cerberusv1connect.NewDebugServiceClient(httpClient, c.addresses[0], opts)
-	c.times = cerberusv1connect.NewTimeServiceClient(httpClient, c.addresses[0], opts)
-	c.exams = cerberusv1connect.NewExamServiceClient(httpClient, c.addresses[0], opts)
-	c.history = cerberusv1connect.NewCheckpointServiceClient(httpClient, c.addresses[0], opts)
-	c.pools = cerberusv1connect.NewPoolServiceClient(httpClient, c.addresses[0], opts)
-	c.workers = cerberusv1connect.NewWorkerServiceClient(httpClient, c.addresses[0],
-		connect.WithInterceptors(connect.UnaryInterceptorFunc(asRPCErrors)), opts)
+	if onEvent := cfg.OnEvent; onEvent != nil {
+		env.OnEvent = func(e base.Event) { onEvent(Event(e)) }
+	}
+	return env
 }
 
 // Close overwrites the secret keys in memory and closes the client's connections. Requests in
@@ -280,9 +209,8 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 // is called.
 func (c *Client) Close() {
 	c.keyring.RevokeTemporary()
-	c.transport.Close()
+	c.conn.Close()
 	c.keyring.Close()
-	c.overlay.close()
 	if c.ownSandbox.Swap(false) {
 		// Its code is in memory only: there is nothing to save that could fail.
 		_ = c.sandbox.Close(context.Background())
@@ -290,119 +218,24 @@ func (c *Client) Close() {
 }
 
 // Node returns the base URL of the node currently in use.
-func (c *Client) Node() string { return c.transport.Node() }
+func (c *Client) Node() string { return c.conn.Transport.Node() }
 
 // Address returns the address of the client's identity key.
-func (c *Client) Address() abi.Address { return c.identity.Address() }
-
-// closing attributes an error to [Client.Close] if that caused it. Errors of an ended context are
-// left unchanged.
-func (c *Client) closing(ctx context.Context, err *error) {
-	if *err != nil && c.transport.Closed() && ctx.Err() == nil && !errors.Is(*err, ErrClosed) {
-		*err = fmt.Errorf("%w: %s", ErrClosed, (*err).Error())
-	}
-}
-
-// connection holds the cluster information from the first call to a node.
-type connection struct {
-	id [clusterIDBytes]byte
-	// cluster is the id in hex.
-	cluster string
-	// setup is the digest of the setup that the cluster proves under; zero if it has none.
-	setup  abi.Digest
-	status *cerberusv1.GetStatusResponse
-}
-
-// connect asks the node for its cluster and pins it; later calls are signed for it.
-func (c *Client) connect(ctx context.Context, acceptNew bool) (*connection, error) {
-	c.acceptOthers(acceptNew)
-	var status *cerberusv1.GetStatusResponse
-	err := c.transport.Link.Persist(ctx, func() (err error) {
-		status, err = c.askStatus(ctx)
-		return err
-	})
-	if err != nil {
-		return nil, base.WrapRPC("ask "+c.node+" for its status", err)
-	}
-	if len(status.GetClusterId()) == 0 && !status.GetReady() {
-		return nil, base.Explain(fmt.Errorf("%w: the node at %s has no cluster yet: %s", ErrUnreachable,
-			c.node, base.Clean(status.GetNotReadyReason())),
-			ProblemUnreachable, "message", status.GetNotReadyReason())
-	}
-	if n := len(status.GetClusterId()); n != clusterIDBytes {
-		return nil, fmt.Errorf("%w: the node's cluster id has %d bytes instead of %d",
-			ErrVerification, n, clusterIDBytes)
-	}
-	id := hex.EncodeToString(status.GetClusterId())
-	if err := c.pinCluster(id, acceptNew); err != nil {
-		return nil, err
-	}
-	c.transport.SetID(typed.Cluster(status.GetClusterId()))
-	conn := &connection{
-		id: [clusterIDBytes]byte(status.GetClusterId()), cluster: id, status: status,
-	}
-	if s := status.GetSetup(); s != nil {
-		if conn.setup, err = abi.DigestFromBytes(s.GetDigest()); err != nil {
-			return nil, fmt.Errorf("%w: the cluster's setup: %w", ErrVerification, err)
-		}
-	}
-	return conn, nil
-}
-
-// askStatus selects a node and returns its status. It prefers a node that is ready, unless stale
-// reads are allowed, and then one that knows its cluster.
-func (c *Client) askStatus(ctx context.Context) (
-	status *cerberusv1.GetStatusResponse, err error,
-) {
-	for asked := range 2*len(c.addresses) - 1 {
-		status, err = c.nodes.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
-		usable := status.GetReady() || c.config.MaxStaleness > 0 || asked >= len(c.addresses)-1
-		if err != nil || usable && len(status.GetClusterId()) > 0 {
-			break
-		}
-		c.transport.Leave(c.transport.Position())
-	}
-	return status, err
-}
+func (c *Client) Address() abi.Address { return c.conn.Address() }
 
 // Connect pins the node's cluster at first contact and returns the node's status.
 func (c *Client) Connect(
 	ctx context.Context, acceptNew bool,
 ) (*cerberusv1.GetStatusResponse, error) {
-	conn, err := c.connect(ctx, acceptNew)
+	conn, err := c.conn.Connect(ctx, acceptNew)
 	if err != nil {
 		return nil, err
 	}
-	return conn.status, nil
+	return conn.Status, nil
 }
 
 // WaitReady waits until the node, or one of several, answers and takes tasks, or ctx ends.
-func (c *Client) WaitReady(ctx context.Context) error {
-	reason := "it does not answer"
-	for asked := 1; ; asked++ {
-		status, err := c.nodes.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
-		switch err = base.WrapRPC(phases.WaitForNode, err); {
-		case err == nil && status.GetReady():
-			return nil
-		case err == nil:
-			reason = base.Clean(status.GetNotReadyReason())
-			c.transport.Leave(c.transport.Position()) // another one may be ready
-			if asked < len(c.addresses) {
-				continue
-			}
-		case !errors.Is(err, ErrUnreachable):
-			return err
-		case ctx.Err() == nil: // else the end of the waiting is all that it tells
-			reason = strings.TrimPrefix(err.Error(), phases.WaitForNode+": ")
-		}
-		c.event(ctx, Event{Phase: phases.WaitForNode, Detail: reason})
-		if base.Sleep(ctx, readyPause) {
-			continue
-		}
-		if errors.Is(ctx.Err(), context.Canceled) {
-			return fmt.Errorf("wait for the node: %w", ctx.Err())
-		}
-		return base.Explain(fmt.Errorf("%w: the node at %s is not ready: %s", ErrUnreachable, c.node, reason),
-			ProblemUnreachable, "message", reason)
-	}
-}
+func (c *Client) WaitReady(ctx context.Context) error { return c.conn.WaitReady(ctx) }
+
+// Connection returns what the packages in this directory share. Other programs have no use for it.
+func (c *Client) Connection() *connection.Conn { return c.conn }

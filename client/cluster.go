@@ -16,7 +16,7 @@ const BackupBytesMax = 1 << 30
 
 // Nodes lists the nodes of the cluster, sorted by address.
 func (c *Client) Nodes(ctx context.Context) ([]*cerberusv1.Node, error) {
-	return c.transport.ListNodes(ctx)
+	return c.conn.Transport.ListNodes(ctx)
 }
 
 // NodeRoles are the roles that a node may have in a cluster.
@@ -27,10 +27,10 @@ type NodeRoles struct{ Voter, Miner, Validator bool }
 func (c *Client) AddToken(
 	ctx context.Context, secret abi.Digest, roles NodeRoles, life time.Duration,
 ) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.nodes.AddToken(ctx, &cerberusv1.AddTokenRequest{
+	_, err := c.conn.Nodes.AddToken(ctx, &cerberusv1.AddTokenRequest{
 		SecretDigest: secret[:], LifeMs: life.Milliseconds(), Voter: roles.Voter,
 		Miner: roles.Miner, Validator: roles.Validator,
 	})
@@ -49,24 +49,24 @@ func (c *Client) ForceRemoveNode(ctx context.Context, node abi.Address) error {
 }
 
 func (c *Client) removeNode(ctx context.Context, node abi.Address, force bool) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.nodes.RemoveNode(ctx, &cerberusv1.RemoveNodeRequest{Address: node[:], Force: force})
+	_, err := c.conn.Nodes.RemoveNode(ctx, &cerberusv1.RemoveNodeRequest{Address: node[:], Force: force})
 	return base.WrapRPC("remove node", err)
 }
 
 // TransferLeadership hands leadership to a voter; the zero address lets the leader choose.
 // It needs the admin role.
 func (c *Client) TransferLeadership(ctx context.Context, to abi.Address) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
 	req := &cerberusv1.TransferLeadershipRequest{}
 	if !to.IsZero() {
 		req.Address = to[:]
 	}
-	_, err := c.nodes.TransferLeadership(ctx, req)
+	_, err := c.conn.Nodes.TransferLeadership(ctx, req)
 	return c.toLeader(ctx, base.WrapRPC("transfer leadership", err))
 }
 
@@ -76,7 +76,7 @@ func (c *Client) toLeader(ctx context.Context, err error) error {
 	if !errors.As(err, &refused) || refused.Reason != base.NotLeader {
 		return err
 	}
-	status, statusErr := c.nodes.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
+	status, statusErr := c.conn.Nodes.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
 	if statusErr != nil || status.GetLeaderEndpoint() == "" {
 		return err // its own fix is there
 	}
@@ -88,10 +88,10 @@ func (c *Client) toLeader(ctx context.Context, err error) error {
 // Backup returns a backup of the replicated state: roles, Brains, tasks, and the digests of
 // their blobs, not the blobs. It needs the admin role.
 func (c *Client) Backup(ctx context.Context) ([]byte, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
-	resp, err := c.nodes.CreateBackup(ctx, &cerberusv1.CreateBackupRequest{})
+	resp, err := c.conn.Nodes.CreateBackup(ctx, &cerberusv1.CreateBackupRequest{})
 	if err != nil {
 		return nil, base.WrapRPC("create backup", err)
 	}
@@ -99,7 +99,7 @@ func (c *Client) Backup(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: the backup: %w", ErrVerification, err)
 	}
-	data, err := c.download(ctx, digest, BackupBytesMax)
+	data, err := c.conn.Download(ctx, digest, BackupBytesMax)
 	return data, base.WrapRPC("download backup", err)
 }
 
@@ -117,17 +117,17 @@ func (c *Client) RestoreNew(ctx context.Context, backup []byte) error {
 }
 
 func (c *Client) restore(ctx context.Context, backup []byte, newCluster bool) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
 	digest := abi.SumDigest(backup)
-	_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_BACKUP, digest, backup, nil,
-		c.transfer(ctx, "upload backup"))
+	_, err := c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_BACKUP, digest, backup, nil,
+		c.conn.Progress(ctx, "upload backup"))
 	if err != nil {
 		return base.WrapRPC("upload backup", err)
 	}
 	c.event(ctx, Event{Phase: "restore"})
-	_, err = c.nodes.RestoreBackup(ctx, &cerberusv1.RestoreBackupRequest{
+	_, err = c.conn.Nodes.RestoreBackup(ctx, &cerberusv1.RestoreBackupRequest{
 		Digest: digest[:], NewCluster: newCluster,
 	})
 	return c.toLeader(ctx, base.WrapRPC("restore backup", err))
@@ -140,5 +140,5 @@ func (c *Client) restore(ctx context.Context, backup []byte, newCluster bool) er
 // A voter is added once it has accepted a call that is signed for this cluster. It must present the
 // self-signed certificate of the address that the cluster lists, or one from a trusted CA.
 func (c *Client) LearnVoters(ctx context.Context) (known, voters int, err error) {
-	return c.transport.LearnVoters(ctx)
+	return c.conn.Transport.LearnVoters(ctx)
 }

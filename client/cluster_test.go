@@ -114,7 +114,7 @@ func TestUploadGoesOnElsewhere(t *testing.T) {
 	next := new(placedNode)
 	c := dialAll(t, dying.handler(t), next.handler(t))
 	data := pattern(95)
-	sent, err := c.upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
+	sent, err := c.conn.Upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
 		data, nil, nil)
 	if err != nil || sent != 40+95 || !bytes.Equal(next.content(), data) {
 		t.Errorf("sent %d, %v; the next node has %d bytes", sent, err, len(next.content()))
@@ -130,7 +130,7 @@ func TestUploadGoesToItsRegion(t *testing.T) {
 		regions []string
 		node    *placedNode
 	}{{[]string{"there"}, there}, {[]string{"here", "nowhere"}, here}} {
-		_, err := c.upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
+		_, err := c.conn.Upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
 			data, test.regions, nil)
 		if err != nil || !bytes.Equal(test.node.content(), data) {
 			t.Errorf("%v: %v, %d bytes", test.regions, err, len(test.node.content()))
@@ -207,7 +207,7 @@ func TestWaitReadyLooksAround(t *testing.T) {
 		handlers = append(handlers, mux)
 	}
 	c := dialAll(t, handlers...)
-	if err := c.WaitReady(t.Context()); err != nil || c.Node() != c.addresses[1] {
+	if err := c.WaitReady(t.Context()); err != nil || c.Node() != c.conn.Addresses[1] {
 		t.Errorf("%v at %s", err, c.Node())
 	}
 }
@@ -231,9 +231,9 @@ func TestStaleReads(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, listErr := c.brains.ListBrains(t.Context(), &cerberusv1.ListBrainsRequest{})
-		_, retireErr := c.brains.RetireBrain(t.Context(), &cerberusv1.RetireBrainRequest{})
-		stream, err := c.tasks.WatchTask(t.Context(), &cerberusv1.WatchTaskRequest{})
+		_, listErr := c.conn.Brains.ListBrains(t.Context(), &cerberusv1.ListBrainsRequest{})
+		_, retireErr := c.conn.Brains.RetireBrain(t.Context(), &cerberusv1.RetireBrainRequest{})
+		stream, err := c.conn.Tasks.WatchTask(t.Context(), &cerberusv1.WatchTaskRequest{})
 		if err == nil {
 			err = errors.Join(stream.Err(), stream.Close())
 		}

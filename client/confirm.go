@@ -43,5 +43,5 @@ func (c *Client) confirm(ctx context.Context, tasks ...[]byte) {
 	ctx, stop := context.WithTimeout(ctx, cancelWait)
 	defer stop()
 	// The call is best effort, and older nodes do not implement it.
-	_, _ = c.tasks.ConfirmTasks(ctx, &cerberusv1.ConfirmTasksRequest{Ids: tasks})
+	_, _ = c.conn.Tasks.ConfirmTasks(ctx, &cerberusv1.ConfirmTasksRequest{Ids: tasks})
 }

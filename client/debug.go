@@ -23,10 +23,10 @@ func (c *Client) Profile(
 		return nil, node, fmt.Errorf("%w: a profile can last at most %s, not %s", ErrUsage,
 			ProfileDurationMax, d)
 	}
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, node, err
 	}
-	resp, err := c.debug.GetProfile(ctx, &cerberusv1.GetProfileRequest{
+	resp, err := c.conn.Debug.GetProfile(ctx, &cerberusv1.GetProfileRequest{
 		Kind: kind, Seconds: uint32((d + time.Second - 1) / time.Second),
 	})
 	if err != nil {
@@ -41,9 +41,9 @@ func (c *Client) Profile(
 // Diagnostics returns the settings, metrics and latest log messages of the first of the client's
 // nodes that answers. It needs the admin role, but no leader.
 func (c *Client) Diagnostics(ctx context.Context) (*cerberusv1.GetDiagnosticsResponse, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
-	resp, err := c.debug.GetDiagnostics(ctx, &cerberusv1.GetDiagnosticsRequest{})
+	resp, err := c.conn.Debug.GetDiagnostics(ctx, &cerberusv1.GetDiagnosticsRequest{})
 	return resp, base.WrapRPC("get diagnostics", err)
 }

@@ -128,14 +128,14 @@ func (b *Brain) compile(
 		return nil, failed
 	}
 	name := b.planName(planKey{args.String(), many})
-	if err := b.client.store.Write(name+".program", d.program.Text()); err != nil {
+	if err := b.client.conn.Store.Write(name+".program", d.program.Text()); err != nil {
 		return nil, err
 	}
 	if d.factorMax == 0 {
-		return d, b.client.store.Write(name+".plan", d.plan.Text())
+		return d, b.client.conn.Store.Write(name+".plan", d.plan.Text())
 	}
 	// Use a different name, since older clients would not enforce the bound.
-	return d, b.client.store.Write(name+".bounded",
+	return d, b.client.conn.Store.Write(name+".bounded",
 		fmt.Appendf(nil, "%d\n%s", d.factorMax, d.plan.Text()))
 }
 
@@ -209,7 +209,7 @@ func (b *Brain) constants(ctx context.Context, args abi.Args, d *derived) (*fhe.
 // the store is the client's own.
 func (b *Brain) cachedPlan(key planKey) (*derived, error) {
 	name := b.planName(key)
-	text, err := b.client.store.Read(name + ".program")
+	text, err := b.client.conn.Store.Read(name + ".program")
 	if err != nil {
 		return nil, err
 	}
@@ -218,7 +218,7 @@ func (b *Brain) cachedPlan(key planKey) (*derived, error) {
 		return nil, err
 	}
 	factorMax := 0
-	text, err = b.client.store.Read(name + ".plan")
+	text, err = b.client.conn.Store.Read(name + ".plan")
 	if errors.Is(err, fs.ErrNotExist) {
 		text, factorMax, err = b.boundedPlan(name)
 	}
@@ -240,7 +240,7 @@ func (b *Brain) cachedPlan(key planKey) (*derived, error) {
 
 // boundedPlan reads a Plan with a bound of its factors.
 func (b *Brain) boundedPlan(name string) (text []byte, factorMax int, err error) {
-	stored, err := b.client.store.Read(name + ".bounded")
+	stored, err := b.client.conn.Store.Read(name + ".bounded")
 	if err != nil {
 		return nil, 0, err
 	}

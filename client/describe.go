@@ -52,12 +52,12 @@ func (d *Description) Usual() Usual { return d.brain.usual }
 // none. It skips compilation, which takes most of Open's time. It describes the pinned version
 // while the Brain keeps that, and otherwise the active one, since it sends no question.
 func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	name, pin, err := parseRef(ref)
 	if err != nil {
 		return nil, err
 	}
-	status, err := c.connect(ctx, false)
+	status, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 	}
 	if pin == nil {
 		// No notice is due yet, because the caller may go on to accept the active version.
-		found = c.preferPinned(status.cluster, name, found)
+		found = c.preferPinned(status.Cluster, name, found)
 	} else {
 		c.noticeKept(ctx, name, found)
 	}
@@ -105,7 +105,7 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 // store has it, and fails with [ProblemMisdescribed] if a node has described it differently.
 func (d *Description) Verified(ctx context.Context) (_ *Description, err error) {
 	c := d.brain.client
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	b := &Brain{
 		client: c, name: d.brain.name, module: d.brain.module, price: d.brain.price,
 		usual: d.brain.usual, sealed: d.brain.sealed,
@@ -135,7 +135,7 @@ func (b *Brain) believe(found *found) (err error) {
 // read fetches the module, using the cache if possible, and validates its metadata.
 func (b *Brain) read(ctx context.Context) (module []byte, err error) {
 	b.client.event(ctx, Event{Phase: "fetch module"})
-	module, err = b.client.cached(ctx, b.module, abi.ModuleBytesMax)
+	module, err = b.client.conn.Cached(ctx, b.module, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, fmt.Errorf("fetch module: %w", err)
 	}

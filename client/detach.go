@@ -42,7 +42,7 @@ type Submitted struct {
 // Submit is like [Brain.Ask] but does not wait for the result. [Brain.Result] returns it, even in
 // another process with the same store, for as long as the cluster keeps ended tasks.
 func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	err = b.unlessSealed("its questions are calls to its members, which store no answer; ask " +
 		"without --detach")
 	if err := cmp.Or(err, b.agreed()); err != nil {
@@ -70,7 +70,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	s, sent := &sending{encoded: enc, detached: true, single: true, rows: 1}, new(Result)
 	defer b.releaseKey(ctx, s)
 
-	task, err := b.send(ctx, s, new(base.StartStopwatch(b.client.now)), sent, func() {})
+	task, err := b.send(ctx, s, new(base.StartStopwatch(b.client.conn.Now)), sent, func() {})
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (c *Client) submitted(id abi.TaskID) (*Receipt, error) {
 // a proof soon after its first delivery. Use [Client.OpenTask] to get the Brain.
 func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error) {
 	c := b.client
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	receipt, err := c.submitted(id)
 	if err != nil {
 		return nil, err
@@ -242,28 +242,28 @@ func (b *Brain) openSubmitted(
 // OpenTask opens the Brain of a question that [Brain.Submit] sent, at the version that was asked,
 // active or not.
 func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	r, err := c.submitted(id)
 	if err != nil {
 		return nil, err
 	}
-	status, err := c.connect(startup.WithoutPass(ctx), false) // It needs the setup.
+	status, err := c.conn.Connect(startup.WithoutPass(ctx), false) // It needs the setup.
 	if err != nil {
 		return nil, err
 	}
-	if status.cluster != r.Cluster {
+	if status.Cluster != r.Cluster {
 		return nil, fmt.Errorf("%w: task %s is in cluster %.16s…, but the node belongs to %.16s…",
-			ErrUsage, r.Task, r.Cluster, status.cluster)
+			ErrUsage, r.Task, r.Cluster, status.Cluster)
 	}
-	found, err := c.brains.GetBrain(ctx, brainKey(r.Brain))
+	found, err := c.conn.Brains.GetBrain(ctx, brainKey(r.Brain))
 	if err != nil {
 		return nil, base.WrapRPC("find Brain "+r.Brain, err)
 	}
 	b := &Brain{
 		client: c, number: abi.BrainID(found.GetBrain().GetNumber()), name: r.Brain,
 		keyName: strings.TrimPrefix(r.Key, uncheckedPrefix),
-		module:  r.Module, cluster: status.id, setup: status.setup, development: r.Development,
-		level: status.status.GetLevel(),
+		module:  r.Module, cluster: status.ID, setup: status.Setup, development: r.Development,
+		level: status.Status.GetLevel(),
 		mu:    ctxmutex.New(), plans: make(map[planKey]*derived), again: newRepeater(),
 	}
 	for _, v := range found.GetBrain().GetVersions() {

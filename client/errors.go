@@ -45,7 +45,7 @@ var (
 	ErrPrice = base.ErrPrice
 	// ErrChanged is returned, wrapped in ErrRefused, when a pinned digest or cluster
 	// changed and the change was not accepted.
-	ErrChanged = errors.New("changed since first use")
+	ErrChanged = base.ErrChanged
 	// ErrVersionInUse is returned, wrapped in ErrRefused, when an activation would withdraw a version
 	// that has recent tasks, and the caller has not chosen to.
 	ErrVersionInUse = errors.New("has recent tasks")

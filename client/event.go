@@ -75,9 +75,4 @@ func WithEvents(ctx context.Context, tell func(Event)) context.Context {
 }
 
 // event sends an event to the client's callback and to those of the context.
-func (c *Client) event(ctx context.Context, e Event) { c.env.Emit(ctx, base.Event(e)) }
-
-// transfer returns a callback that reports the progress of a transfer.
-func (c *Client) transfer(ctx context.Context, phase string) func(done, total int64) {
-	return func(done, total int64) { c.event(ctx, Event{Phase: phase, Done: done, Total: total}) }
-}
+func (c *Client) event(ctx context.Context, e Event) { c.conn.Env.Emit(ctx, base.Event(e)) }

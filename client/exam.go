@@ -51,7 +51,7 @@ func (s *ExamScore) setInterval(rows int) {
 
 // Exams lists the cluster's exams by name and examiner. A node that predates exams has none.
 func (c *Client) Exams(ctx context.Context) ([]Exam, error) {
-	resp, err := c.exams.ListExams(ctx, &cerberusv1.ListExamsRequest{})
+	resp, err := c.conn.Exams.ListExams(ctx, &cerberusv1.ListExamsRequest{})
 	if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
 		return nil, base.WrapRPC("list exams", err)
 	}
@@ -89,7 +89,7 @@ func examCommitment(salt abi.Digest, file []byte) abi.Digest {
 // examSalt derives a secret salt from a deterministic signature, so that it needs no storage.
 func (c *Client) examSalt(name string, file []byte) abi.Digest {
 	content := abi.SumDigest(file)
-	signature := c.identity.Sign(
+	signature := c.conn.Identity.Sign(
 		abi.LabelledDigest("cerberus exam salt v1", append(content[:], name...)))
 	return abi.SumDigest(signature[:])
 }
@@ -117,7 +117,7 @@ func (c *Client) RecordScore(
 	ctx context.Context, name string, file []byte, b *Brain, right, rows int,
 ) error {
 	commitment := examCommitment(c.examSalt(name, file), file)
-	_, err := c.exams.RecordScore(ctx, &cerberusv1.RecordScoreRequest{
+	_, err := c.conn.Exams.RecordScore(ctx, &cerberusv1.RecordScoreRequest{
 		Exam: name, Commitment: commitment[:], Rows: uint32(rows), Brain: b.name, Module: b.module[:],
 		Right: uint32(right),
 	})
@@ -140,10 +140,10 @@ func (c *Client) RemoveExam(ctx context.Context, e *Exam) error {
 }
 
 func (c *Client) endExam(ctx context.Context, action string, e *Exam, salt []byte) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.exams.EndExam(ctx,
+	_, err := c.conn.Exams.EndExam(ctx,
 		&cerberusv1.EndExamRequest{Exam: e.Name, Examiner: e.Examiner[:], Salt: salt})
 	return base.WrapRPC(action, err)
 }

@@ -86,7 +86,7 @@ func (b *Brain) send(
 		return b.client.retiredTask(ctx, id)
 	}
 
-	enclosed, err := b.uploadAll(ctx, b.client.blobs, s.keys, s.inputs, &r.Bytes)
+	enclosed, err := b.uploadAll(ctx, b.client.conn.Blobs, s.keys, s.inputs, &r.Bytes)
 	if err != nil {
 		return nil, b.whereTo(ctx, err)
 	}

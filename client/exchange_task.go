@@ -52,7 +52,7 @@ type finishedTask struct {
 func (b *Brain) runTask(
 	ctx context.Context, requests []*hostcall.Request, args abi.Args, o taskOptions,
 ) (_ *finishedTask, err error) {
-	t := &finishedTask{started: b.client.now(), watch: base.StartStopwatch(b.client.now)}
+	t := &finishedTask{started: b.client.conn.Now(), watch: base.StartStopwatch(b.client.conn.Now)}
 	derive := b.derive
 	if o.many {
 		derive = b.deriveMany
@@ -113,7 +113,7 @@ func (b *Brain) openTask(ctx context.Context, t *finishedTask) (_ *Replies, err 
 
 	replies.List = b.decodeAll(ctx, t.questions, values, e)
 	t.watch.Lap(&replies.Timings.Decrypt)
-	replies.Timings.Total = base.Millis(b.client.now().Sub(t.started))
+	replies.Timings.Total = base.Millis(b.client.conn.Now().Sub(t.started))
 	return &replies, nil
 }
 

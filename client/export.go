@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/keyset"
@@ -44,7 +45,7 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 		return nil, fmt.Errorf("%w: %w: requested task %s, but the bundle is for %x", ErrVerification,
 			ErrAttestation, id, b.Statement.Task)
 	}
-	blobs, err := c.collect(ctx, b.Statement, c.cached)
+	blobs, err := c.collect(ctx, b.Statement, c.conn.Cached)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +62,7 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 func (c *Client) keepKeySet(set abi.Digest, blobs [][]byte) error {
 	for _, data := range blobs {
 		if abi.SumDigest(data).Equal(set) {
-			return c.store.Write(cacheName(set), data)
+			return c.conn.Store.Write(connection.CacheName(set), data)
 		}
 	}
 	return nil
@@ -76,12 +77,12 @@ func (c *Client) keepKeySet(set abi.Digest, blobs [][]byte) error {
 func (c *Client) ExportBundle(
 	ctx context.Context, digest abi.Digest,
 ) (_ *Pack, _ abi.TaskID, err error) {
-	defer c.closing(ctx, &err)
-	if _, err := c.connect(ctx, false); err != nil { // Signatures name the cluster.
+	defer c.conn.Closing(ctx, &err)
+	if _, err := c.conn.Connect(ctx, false); err != nil { // Signatures name the cluster.
 		return nil, abi.TaskID{}, err
 	}
 
-	raw, err := c.download(ctx, digest, int64(bundle.BytesMax))
+	raw, err := c.conn.Download(ctx, digest, int64(bundle.BytesMax))
 	if err != nil {
 		return nil, abi.TaskID{}, base.WrapRPC("download attestation", err)
 	}
@@ -91,7 +92,7 @@ func (c *Client) ExportBundle(
 		return nil, abi.TaskID{}, err
 	}
 
-	blobs, err := c.collect(ctx, b.Statement, c.download)
+	blobs, err := c.collect(ctx, b.Statement, c.conn.Download)
 	if err != nil {
 		return nil, abi.TaskID{}, err
 	}
@@ -122,7 +123,7 @@ func (c *Client) collect(
 	ctx context.Context, st *attest.Statement,
 	fetch func(context.Context, abi.Digest, int64) ([]byte, error),
 ) ([][]byte, error) {
-	module, err := c.cached(ctx, st.Module, abi.ModuleBytesMax)
+	module, err := c.conn.Cached(ctx, st.Module, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, base.WrapRPC("fetch module", err)
 	}
@@ -132,7 +133,7 @@ func (c *Client) collect(
 	}
 	blobs := [][]byte{module}
 	if m.Model != nil {
-		model, err := c.cached(ctx, m.Model.Digest, m.Model.Bytes)
+		model, err := c.conn.Cached(ctx, m.Model.Digest, m.Model.Bytes)
 		if err != nil {
 			return nil, base.WrapRPC("fetch model", err)
 		}

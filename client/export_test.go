@@ -31,7 +31,7 @@ func (unpaddedEffort) useUp(context.Context, time.Duration) {}
 
 // DisablePadding saves CPU time in tests that do not examine timing. Gas limits still apply.
 func (c *Client) DisablePadding() {
-	c.effort = func() effort { return unpaddedEffort{beginEffort(c.now)} }
+	c.effort = func() effort { return unpaddedEffort{beginEffort(c.conn.Now)} }
 }
 
 // BestScores is what chooses the rows to fetch.

@@ -30,7 +30,7 @@ type memoryReading struct {
 // for each call, and reading takes several files. A check that precedes a large allocation must
 // read afresh instead.
 func (c *Client) recentFreeMemory() int64 {
-	now := c.now()
+	now := c.conn.Now()
 	if last := c.lastMemory.Load(); last != nil {
 		if age := now.Sub(last.taken); 0 <= age && age <= memoryAgeMax {
 			return last.bytes

@@ -30,7 +30,7 @@ func (c *Client) HealthAfterRemoval(
 func (c *Client) survey(
 	ctx context.Context, removal *cerberusv1.RemoveNodeRequest,
 ) (*cerberusv1.ClusterHealth, error) {
-	resp, err := c.nodes.ListNodes(ctx,
+	resp, err := c.conn.Nodes.ListNodes(ctx,
 		&cerberusv1.ListNodesRequest{Survey: true, AfterRemoval: removal})
 	if err != nil {
 		return nil, base.WrapRPC("list nodes", err)

@@ -8,6 +8,7 @@ import (
 	"path"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/keyset"
@@ -25,7 +26,7 @@ func (c *Client) commitKeys(
 	if st.KeyCommitments.IsZero() || st.KeySet != m.KeySet || m.Keys == nil {
 		return nil // checking the statement reports any fault
 	}
-	file := path.Join(commitmentsFolder, hexName(st.KeyCommitments))
+	file := path.Join(commitmentsFolder, base.HexName(st.KeyCommitments))
 	known, err := c.knownCommitments(file, m, st)
 	if known != nil || err != nil {
 		m.KeyCommitments = known
@@ -51,7 +52,7 @@ func (c *Client) commitKeys(
 	}
 	switch {
 	case err == nil:
-		return c.store.Write(file, data)
+		return c.conn.Store.Write(file, data)
 	case ctx.Err() != nil:
 		return fmt.Errorf("check key commitments: %w", ctx.Err())
 	default:
@@ -64,7 +65,7 @@ func (c *Client) commitKeys(
 func (c *Client) knownCommitments(
 	file string, m *bundle.Materials, st *attest.Statement,
 ) (*keyset.Checked, error) {
-	data, err := c.store.Read(file)
+	data, err := c.conn.Store.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // not known is no error
 	}

@@ -49,7 +49,7 @@ type Language struct {
 //
 // The price of a language Brain, and [Payment.MaxPrice], are for a block: the work for 64 slots.
 func (b *Brain) Language(ctx context.Context, opts LanguageOptions) (_ *Language, err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	cost, err := b.LanguageCost()
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (b *Brain) Language(ctx context.Context, opts LanguageOptions) (_ *Language
 // OpenBuilt opens a language Brain from the files that `cerberus brain import` or `cerberus brain
 // build` wrote, without a cluster. It runs only with [LanguageOptions.Local].
 func (c *Client) OpenBuilt(ctx context.Context, module, model []byte) (_ *Brain, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	b := &Brain{
 		client: c, module: abi.SumDigest(module), mu: ctxmutex.New(),
 		again: newRepeater(),

@@ -15,7 +15,7 @@ import (
 // sentence encoder. The request is plain text or a JSON document, as for [Brain.Ask]. A text beyond
 // the model's context is truncated, which the result reports.
 func (l *Language) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
-	defer l.brain.client.closing(ctx, &err)
+	defer l.brain.client.conn.Closing(ctx, &err)
 	q, err := l.compute(ctx, request)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (l *Language) compute(ctx context.Context, request []byte) (*question, erro
 	q := &question{before: l.Usage(), result: &Result{
 		Brain: b.name, Module: b.module, Version: b.manifest.Version,
 	}}
-	watch := base.StartStopwatch(b.client.now)
+	watch := base.StartStopwatch(b.client.conn.Now)
 	b.client.event(ctx, Event{Phase: "encode"})
 	if err := l.encodeQuestion(ctx, &q.prompt, m); err != nil {
 		return nil, err

@@ -154,7 +154,7 @@ func (c *Chat) Reply(
 	ctx context.Context, messages []Message, opts ChatOptions,
 ) (_ *ChatReply, err error) {
 	l := c.language
-	defer l.brain.client.closing(ctx, &err)
+	defer l.brain.client.conn.Closing(ctx, &err)
 	if opts, err = opts.complete(); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/language/answer"
 	"github.com/cerberus-host/cerberus/client/internal/language/enrol"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
@@ -77,7 +78,7 @@ func (b *Brain) LanguageCost() (LanguageCost, error) {
 	c := LanguageCost{
 		Context: summary.Context, ModelBytes: summary.ModelBytes,
 		Enrolled:   b.client.stored(b.languageFile(secretFile)),
-		Downloaded: b.language.built != nil || b.client.stored(cacheName(m.Manifest.Model.Digest)),
+		Downloaded: b.language.built != nil || b.client.stored(connection.CacheName(m.Manifest.Model.Digest)),
 		TokenBytes: summary.TokenBytes, Products: summary.Products,
 	}
 	var buffer, weights int64
@@ -96,7 +97,7 @@ func (b *Brain) LanguageCost() (LanguageCost, error) {
 
 // stored reports whether the store has a file, without reading it.
 func (c *Client) stored(name string) bool {
-	names, err := c.store.List(path.Dir(name))
+	names, err := c.conn.Store.List(path.Dir(name))
 	return err == nil && slices.Contains(names, name)
 }
 
@@ -182,9 +183,9 @@ func (b *Brain) wholeModel(ctx context.Context) ([]byte, error) {
 					Phase: phases.FetchModel, Done: int64(len(model)) + done, Total: size,
 				})
 			}
-			data, err = transport.Download(ctx, b.client.blobs, part.Digest, part.Bytes, progress)
+			data, err = transport.Download(ctx, b.client.conn.Blobs, part.Digest, part.Bytes, progress)
 			if err == nil {
-				err = b.client.store.Write(cacheName(part.Digest), data)
+				err = b.client.conn.Store.Write(connection.CacheName(part.Digest), data)
 			} else {
 				err = base.WrapRPC("read the model", err)
 			}
@@ -210,7 +211,7 @@ const (
 
 // languageFile returns the name of one of the module's files in the store.
 func (b *Brain) languageFile(name string) string {
-	return "cache/language/" + hexName(b.module) + "/" + name
+	return "cache/language/" + base.HexName(b.module) + "/" + name
 }
 
 func (b *Brain) loadHidden(ctx context.Context) (*languageModel, error) {
@@ -235,12 +236,12 @@ func (b *Brain) loadHidden(ctx context.Context) (*languageModel, error) {
 }
 
 func (b *Brain) storedEnrolment() (*enrol.Enrolment, error) {
-	secret, err := b.client.store.Read(b.languageFile(secretFile))
+	secret, err := b.client.conn.Store.Read(b.languageFile(secretFile))
 	if err != nil {
 		return nil, err
 	}
 	defer clear(secret)
-	public, err := b.client.store.Read(b.languageFile(publicFile))
+	public, err := b.client.conn.Store.Read(b.languageFile(publicFile))
 	if err != nil {
 		return nil, err
 	}
@@ -262,10 +263,10 @@ func (b *Brain) enrol(ctx context.Context) (*enrol.Enrolment, error) {
 	}
 	secret, public := e.Files(b.language.Model)
 	defer clear(secret)
-	if err := b.client.store.Write(b.languageFile(publicFile), public); err != nil {
+	if err := b.client.conn.Store.Write(b.languageFile(publicFile), public); err != nil {
 		return nil, err
 	}
-	return e, b.client.store.Write(b.languageFile(secretFile), secret)
+	return e, b.client.conn.Store.Write(b.languageFile(secretFile), secret)
 }
 
 // tokenTexts parses the texts of a chat Brain's tokens; tensor returns the bytes of a tensor.
@@ -287,7 +288,7 @@ func (b *Brain) modelReader(ctx context.Context) io.Reader {
 		if len(parts) == 0 {
 			return nil, io.EOF
 		}
-		resp, err := b.client.blobs.ReadBlob(ctx, &cerberusv1.ReadBlobRequest{
+		resp, err := b.client.conn.Blobs.ReadBlob(ctx, &cerberusv1.ReadBlobRequest{
 			Digest: parts[0].Digest[:], Offset: offset, Limit: transport.ChunkBytes,
 		})
 		if err != nil {

@@ -250,7 +250,7 @@ func (r *remote) place(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("load the model: %w", ctx.Err())
 		}
-		if r.brain.client.transport.Link.GaveUp(err) {
+		if r.brain.client.conn.Transport.Link.GaveUp(err) {
 			return err
 		}
 		if err != nil {
@@ -269,7 +269,7 @@ func (r *remote) candidates(ctx context.Context) []*productNode {
 	c, regions := r.brain.client, r.brain.regions
 	var list []transport.Node
 	if len(regions) == 0 {
-		list = c.transport.Named()
+		list = c.conn.Transport.Named()
 	}
 	members, _ := c.Nodes(ctx) // the named nodes report why the cluster does not answer
 	for _, m := range members[:min(len(members), NodesMax)] {
@@ -337,7 +337,7 @@ func (r *remote) reach(ctx context.Context, n *productNode) (same bool, err erro
 		return false, nil
 	}
 	c := r.brain.client
-	conn, err := c.transport.Dial(n.URL, r.brain.cluster, transport.WithoutRetries)
+	conn, err := c.conn.Transport.Dial(n.URL, r.brain.cluster, transport.WithoutRetries)
 	if err != nil {
 		return false, err
 	}
@@ -355,7 +355,7 @@ func (r *remote) reach(ctx context.Context, n *productNode) (same bool, err erro
 	}) {
 		return true, nil
 	}
-	if c.transport.Link.Timeout > 0 && strings.HasPrefix(conn.URL, "https:") {
+	if c.conn.Transport.Link.Timeout > 0 && strings.HasPrefix(conn.URL, "https:") {
 		n.status = &conn
 	}
 	n.setTransports(conn.RoundTripper())

@@ -60,11 +60,11 @@ type remote struct {
 }
 
 func newRemote(ctx context.Context, b *Brain, keys []*mask.Key, keepHints bool) *remote {
-	start := b.client.now()
+	start := b.client.conn.Now()
 	r := &remote{
 		brain: b, keepHints: keepHints, placing: ctxmutex.New(), owners: make([]*productNode, len(keys)),
 		skew: func() time.Duration {
-			now := b.client.now()
+			now := b.client.conn.Now()
 			return now.Round(0).Sub(start.Round(0)) - now.Sub(start)
 		},
 	}
@@ -145,7 +145,7 @@ func (r *remote) Len(matrix int) int { return r.stocks[matrix].Len() }
 
 // Prepare implements supply.Stocks.
 func (r *remote) Prepare(ctx context.Context, matrix int) error {
-	store, name := r.brain.client.store, r.brain.languageFile("hints/"+strconv.Itoa(matrix))
+	store, name := r.brain.client.conn.Store, r.brain.languageFile("hints/"+strconv.Itoa(matrix))
 	return r.attempt(ctx, matrix, func(n *productNode) error {
 		if !r.keepHints {
 			return r.prepare(ctx, n, matrix, nil, nil)
@@ -237,15 +237,15 @@ func (r *remote) attempt(ctx context.Context, matrix int, try func(*productNode)
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("call %s: %w", n, ctx.Err())
-		case errors.Is(err, ErrPrice) || r.brain.client.transport.Closed():
+		case errors.Is(err, ErrPrice) || r.brain.client.conn.Transport.Closed():
 			return err
 		case errors.Is(err, mask.ErrCheck):
 			r.dismiss(n, fmt.Errorf("%w: %s returned a wrong product, which was not used; tell its "+
 				"operator, and choose another node with --node", ErrVerification, n))
-		case r.brain.client.transport.Link.Await(ctx, err) && r.mayRetry(n):
+		case r.brain.client.conn.Transport.Link.Await(ctx, err) && r.mayRetry(n):
 			attempts = 0
 			r.closeIdle()
-		case r.brain.client.transport.Link.GaveUp(err):
+		case r.brain.client.conn.Transport.Link.GaveUp(err):
 			r.dismiss(n, err)
 			return err
 		case attempts >= retry.AttemptsMax || errors.Is(err, errStalled) ||

@@ -11,10 +11,10 @@ import (
 // longer take part in the cluster. Level 0 means the highest that all members support. It needs the
 // admin role.
 func (c *Client) RaiseLevel(ctx context.Context, level uint32) (uint32, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return 0, err
 	}
-	resp, err := c.nodes.RaiseLevel(ctx, &cerberusv1.RaiseLevelRequest{Level: level})
+	resp, err := c.conn.Nodes.RaiseLevel(ctx, &cerberusv1.RaiseLevelRequest{Level: level})
 	if err != nil {
 		return 0, c.toLeader(ctx, base.WrapRPC("raise the level", err))
 	}

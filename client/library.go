@@ -51,16 +51,16 @@ func (l *Library) Name() string { return l.record.name }
 func (c *Client) Library(
 	ctx context.Context, name string, opts LibraryOptions,
 ) (_ *Library, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	if !abi.ValidName(name) {
 		return nil, fmt.Errorf("%w: %.80q is not a valid library name", ErrUsage, name)
 	}
-	conn, err := c.connect(ctx, opts.AcceptNew)
+	conn, err := c.conn.Connect(ctx, opts.AcceptNew)
 	if err != nil {
 		return nil, err
 	}
 	l := &Library{opts: opts, servedTable: servedTable{
-		client: c, cluster: conn.cluster, clusterID: conn.id, oneNode: opts.OneNode, mu: ctxmutex.New(),
+		client: c, cluster: conn.Cluster, clusterID: conn.ID, oneNode: opts.OneNode, mu: ctxmutex.New(),
 	}}
 	read := func(resp *cerberusv1.GetLibraryResponse) (*libraryRecord, error) {
 		record, header, err := readRecord(l.cluster, name, resp)

@@ -132,7 +132,7 @@ func (m *trafficSum) total() Traffic {
 // idle connections, except those of a [Config.Transport], and the moment of the caller's next call
 // reveals that time unless [LibraryOptions.Padded] is set.
 func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error) {
-	defer l.client.closing(ctx, &err)
+	defer l.client.conn.Closing(ctx, &err)
 	switch {
 	case strings.TrimSpace(question) == "":
 		return nil, fmt.Errorf("%w: the question is empty: write one", ErrUsage)
@@ -172,7 +172,7 @@ func (l *Library) ask(ctx context.Context, question string) (*Found, error) {
 		Alone: l.alone, Way: LibraryDownloaded, Encoder: l.header.Encoder,
 	}
 	if parts.texts != nil {
-		l.client.transport.CloseIdle()
+		l.client.conn.Transport.CloseIdle()
 	}
 	q, err := l.encodeQuestion(ctx, parts, question)
 	if err != nil {

@@ -42,7 +42,7 @@ func (l *Library) checkNewNode(ctx context.Context, parts *libraryParts, cost *t
 func (l *Library) checkAtRandom(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
 	for l.client.checkOneIn > 0 {
 		var lot [4]byte
-		if _, err := io.ReadFull(l.client.rand, lot[:]); err != nil {
+		if _, err := io.ReadFull(l.client.conn.Rand, lot[:]); err != nil {
 			return fmt.Errorf("generate random numbers: %w", err)
 		}
 		if binary.LittleEndian.Uint32(lot[:])%uint32(l.client.checkOneIn) != 0 {

@@ -26,7 +26,7 @@ type fetchedRows struct {
 func (l *Library) askNodes(
 	ctx context.Context, parts *libraryParts, q *libraryQuestion, cost *trafficSum,
 ) (_ *fetchedRows, err error) {
-	defer l.client.transport.CloseIdle()
+	defer l.client.conn.Transport.CloseIdle()
 	if err := l.checkNewNode(ctx, parts, cost); err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/library"
@@ -30,7 +31,7 @@ type servedTable struct {
 	client *Client
 	// cluster is clusterID in hex.
 	cluster   string
-	clusterID [clusterIDBytes]byte
+	clusterID [connection.ClusterIDBytes]byte
 	isList    bool
 	oneNode   bool
 	record    libraryRecord
@@ -81,7 +82,7 @@ func (l *servedTable) meet(ctx context.Context, g greeting) error {
 	tried := make(map[string]bool)
 	ask := func(list []transport.Node) error {
 		urlOf := func(at transport.Node) string { return at.URL }
-		for _, at := range transport.SilentLast(&l.client.env, list, urlOf) {
+		for _, at := range transport.SilentLast(&l.client.conn.Env, list, urlOf) {
 			if len(l.nodes) == wanted || l.has(at.Address) || tried[at.URL] {
 				continue
 			}
@@ -92,7 +93,7 @@ func (l *servedTable) meet(ctx context.Context, g greeting) error {
 			case ctx.Err() != nil:
 				return err
 			case absent(err):
-				transport.NoteSilence(&l.client.env, at.URL, err)
+				transport.NoteSilence(&l.client.conn.Env, at.URL, err)
 				away = append(away, err)
 			case len(l.nodes) == 0:
 				return err
@@ -102,10 +103,10 @@ func (l *servedTable) meet(ctx context.Context, g greeting) error {
 		}
 		return nil
 	}
-	if err := ask(l.client.transport.Named()); err != nil || len(l.nodes) == wanted {
+	if err := ask(l.client.conn.Transport.Named()); err != nil || len(l.nodes) == wanted {
 		return err
 	}
-	listed, err := l.client.transport.Listed(ctx)
+	listed, err := l.client.conn.Transport.Listed(ctx)
 	if err == nil {
 		err = ask(listed)
 	}
@@ -224,9 +225,9 @@ func readRecord(
 
 // libraryCalls returns a service client for one node, without failover.
 func (c *Client) libraryCalls(
-	node string, cluster [clusterIDBytes]byte,
+	node string, cluster [connection.ClusterIDBytes]byte,
 ) (cerberusv1connect.LibraryServiceClient, error) {
-	conn, err := c.transport.Dial(node, cluster, transport.WithRetries)
+	conn, err := c.conn.Transport.Dial(node, cluster, transport.WithRetries)
 	if err != nil {
 		return nil, err
 	}

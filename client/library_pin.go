@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 )
 
 // librariesLock is the file with the pins of libraries, by the cluster's id and the library's name,
@@ -28,7 +29,7 @@ func (l *servedTable) pin(acceptNew bool) error {
 	if l.isList { // A library can have had the same name.
 		key = l.cluster + "/lists/" + r.name
 	}
-	return updateTable(l.client, librariesLock, func(pins map[string]libraryPin) (bool, error) {
+	return connection.UpdateTable(l.client.conn, librariesLock, func(pins map[string]libraryPin) (bool, error) {
 		old, seen := pins[key]
 		if seen && !acceptNew {
 			if err := old.allows(r); err != nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -14,9 +13,6 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// libraryPause is the polling interval while a node checks a library.
-const libraryPause = 2 * time.Second
-
 // PublishLibrary uploads the library in a file of size bytes, as `cerberus library build` writes
 // it, and makes it the newest version under its name. It skips blobs that the cluster already has,
 // so an interrupted call can be retried. It needs the author role. A library with a sentence
@@ -24,17 +20,17 @@ const libraryPause = 2 * time.Second
 func (c *Client) PublishLibrary(
 	ctx context.Context, file io.ReaderAt, size int64,
 ) (_ *cerberusv1.LibraryRecord, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	collection, err := library.OpenFile(file, size)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
 	h := collection.Header
-	if has := conn.status.GetLevel(); h.Encoder != "" && has < level.LibraryEncoders {
+	if has := conn.Status.GetLevel(); h.Encoder != "" && has < level.LibraryEncoders {
 		return nil, fmt.Errorf("%w: this cluster has level %d, and a library with an encoder needs "+
 			"level %d: upgrade all nodes and run `cerberus cluster upgrade`, or rebuild the library with "+
 			"--encoder builtin", ErrRefused, has, level.LibraryEncoders)
@@ -48,15 +44,15 @@ func (c *Client) PublishLibrary(
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 		}
-		progress := func(done, _ int64) { c.transfer(ctx, "upload library")(before+done, total) }
-		if _, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_LIBRARY, b.Digest, data, nil,
+		progress := func(done, _ int64) { c.conn.Progress(ctx, "upload library")(before+done, total) }
+		if _, err := c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_LIBRARY, b.Digest, data, nil,
 			progress); err != nil {
 			return nil, base.WrapRPC("upload the "+b.What+" of the library", err)
 		}
 		before += b.Bytes
 	}
 	text, digest := []byte(h.Text()), h.Digest()
-	if _, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_LIBRARY, digest, text, nil,
+	if _, err := c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_LIBRARY, digest, text, nil,
 		nil); err != nil {
 		return nil, base.WrapRPC("upload the header of the library", err)
 	}
@@ -69,13 +65,13 @@ func (c *Client) publishHeader(
 ) (*cerberusv1.LibraryRecord, error) {
 	for {
 		c.event(ctx, Event{Phase: "have the node check the library", Detail: h.Name})
-		resp, err := c.libraries.PublishLibrary(ctx, &cerberusv1.PublishLibraryRequest{
+		resp, err := c.conn.Libraries.PublishLibrary(ctx, &cerberusv1.PublishLibraryRequest{
 			Name: h.Name, Serial: h.Serial, HeaderDigest: digest[:],
 		})
 		err = base.WrapRPC("publish library", err)
 		var refused *RPCError
 		if errors.As(err, &refused) && refused.Reason == "library_loading" &&
-			base.Sleep(ctx, libraryPause) {
+			base.Sleep(ctx, base.PollInterval) {
 			continue
 		}
 		return resp.GetLibrary(), err
@@ -85,16 +81,16 @@ func (c *Client) publishHeader(
 // RemoveLibrary takes all versions of a library out of service. The caller must be its author or an
 // admin.
 func (c *Client) RemoveLibrary(ctx context.Context, name string) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.libraries.RemoveLibrary(ctx, &cerberusv1.RemoveLibraryRequest{Name: name})
+	_, err := c.conn.Libraries.RemoveLibrary(ctx, &cerberusv1.RemoveLibraryRequest{Name: name})
 	return base.WrapRPC("remove library", err)
 }
 
 // Libraries lists the libraries that can be asked, sorted by name.
 func (c *Client) Libraries(ctx context.Context) ([]*cerberusv1.LibraryRecord, error) {
-	resp, err := c.libraries.ListLibraries(ctx, &cerberusv1.ListLibrariesRequest{})
+	resp, err := c.conn.Libraries.ListLibraries(ctx, &cerberusv1.ListLibrariesRequest{})
 	if err != nil {
 		return nil, base.WrapRPC("list libraries", err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/library"
@@ -35,7 +36,7 @@ func (l *servedTable) stateName() string {
 // readState reads the state of this version. It discards the state and blobs of any other version.
 func (l *servedTable) readState() error {
 	var s libraryState
-	if raw, err := l.client.store.Read(l.stateName()); err == nil {
+	if raw, err := l.client.conn.Store.Read(l.stateName()); err == nil {
 		_ = json.Unmarshal(raw, &s) // a corrupt cache is rebuilt
 	}
 	if s.Header != l.record.digest {
@@ -43,7 +44,7 @@ func (l *servedTable) readState() error {
 			if slices.ContainsFunc(l.blobs, func(b library.Blob) bool { return b.Digest == old }) {
 				continue
 			}
-			if err := l.client.store.Remove(cacheName(old)); err != nil {
+			if err := l.client.conn.Store.Remove(connection.CacheName(old)); err != nil {
 				return err
 			}
 		}
@@ -59,7 +60,7 @@ func (l *servedTable) keepState() error {
 	if err != nil {
 		return fmt.Errorf("write the state of %s %s: %w", l.noun(), l.record.name, err)
 	}
-	return l.client.store.Write(l.stateName(), append(raw, '\n'))
+	return l.client.conn.Store.Write(l.stateName(), append(raw, '\n'))
 }
 
 // spend adds the traffic of a question to the state.
@@ -80,14 +81,14 @@ func (l *servedTable) named(d abi.Digest) library.Blob {
 // blob returns a blob that the header names, using the cache if possible.
 func (l *servedTable) blob(ctx context.Context, d abi.Digest, cost *trafficSum) ([]byte, error) {
 	c, b := l.client, l.named(d)
-	data, err := c.store.Read(cacheName(d))
+	data, err := c.conn.Store.Read(connection.CacheName(d))
 	if err == nil && abi.SumDigest(data).Equal(d) {
 		return data, nil
 	}
 	what := phases.FetchPartPrefix + b.What + " of " + l.noun() + " " + l.record.name
-	tell := c.transfer(ctx, what)
+	tell := c.conn.Progress(ctx, what)
 	tell(0, b.Bytes)
-	if data, err = transport.Download(ctx, c.blobs, d, b.Bytes, tell); err != nil {
+	if data, err = transport.Download(ctx, c.conn.Blobs, d, b.Bytes, tell); err != nil {
 		return nil, base.WrapRPC(what, err)
 	}
 	cost.add(0, int64(len(data)))
@@ -96,5 +97,5 @@ func (l *servedTable) blob(ctx context.Context, d abi.Digest, cost *trafficSum) 
 	if err := l.keepState(); err != nil {
 		return nil, err
 	}
-	return data, c.store.Write(cacheName(d), data)
+	return data, c.conn.Store.Write(connection.CacheName(d), data)
 }

@@ -44,7 +44,7 @@ var ErrRoom = errors.New("too many requests for one task")
 // degree. The result is 1 for a Brain that answers one at a time: its vectors leave no room for
 // another question, or it was registered before there were Plans for many.
 func (b *Brain) Places(ctx context.Context, request []byte) (_ int, err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	_, args, err := b.parse(request)
 	if err != nil {
 		return 0, err
@@ -99,7 +99,7 @@ func (d *derived) layout() squeeze.Block {
 // answered. The requests share a gas limit: if the module exhausts it on some of them, the later
 // ones are refused. A document that is not a valid request is an error before anything is sent.
 func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	if err := b.agreed(); err != nil {
 		return nil, err
 	}

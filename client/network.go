@@ -10,16 +10,16 @@ import (
 
 // Network returns the cluster's rules for units, its books, and figures of the last 24 hours.
 func (c *Client) Network(ctx context.Context) (*cerberusv1.GetNetworkResponse, error) {
-	resp, err := c.network.GetNetwork(ctx, &cerberusv1.GetNetworkRequest{})
+	resp, err := c.conn.Network.GetNetwork(ctx, &cerberusv1.GetNetworkRequest{})
 	return resp, base.WrapRPC("read the rules for units", err)
 }
 
 // SetNetwork changes the cluster's rules for units. It needs the admin role.
 func (c *Client) SetNetwork(ctx context.Context, terms *cerberusv1.Terms) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.network.SetNetwork(ctx, &cerberusv1.SetNetworkRequest{Terms: terms})
+	_, err := c.conn.Network.SetNetwork(ctx, &cerberusv1.SetNetworkRequest{Terms: terms})
 	return base.WrapRPC("change the rules for units", err)
 }
 
@@ -28,10 +28,10 @@ func (c *Client) SetNetwork(ctx context.Context, terms *cerberusv1.Terms) error 
 func (c *Client) IssueUnits(
 	ctx context.Context, req *cerberusv1.IssueUnitsRequest,
 ) (uint64, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return 0, err
 	}
-	resp, err := c.network.IssueUnits(ctx, req)
+	resp, err := c.conn.Network.IssueUnits(ctx, req)
 	return resp.GetReceipt(), base.WrapRPC("issue units", err)
 }
 
@@ -40,9 +40,9 @@ func (c *Client) IssueUnits(
 func (c *Client) CorrectUnits(
 	ctx context.Context, req *cerberusv1.CorrectUnitsRequest,
 ) (uint64, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return 0, err
 	}
-	resp, err := c.network.CorrectUnits(ctx, req)
+	resp, err := c.conn.Network.CorrectUnits(ctx, req)
 	return resp.GetReceipt(), base.WrapRPC(fmt.Sprintf("correct receipt %d", req.GetReceipt()), err)
 }

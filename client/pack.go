@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 )
 
 const (
@@ -76,7 +77,7 @@ func (p *Pack) Encode() ([]byte, error) {
 		return nil, fmt.Errorf("write pack: %w", err)
 	}
 	for _, d := range sortedDigests(p.blobs) {
-		if err := put(hexName(d), p.blobs[d]); err != nil {
+		if err := put(base.HexName(d), p.blobs[d]); err != nil {
 			return nil, fmt.Errorf("write pack: %w", err)
 		}
 	}
@@ -141,7 +142,7 @@ func (p *Pack) read(r io.Reader, head *tar.Header, first bool) error {
 		return nil
 	}
 	d := abi.SumDigest(data)
-	if _, twice := p.blobs[d]; twice || head.Name != hexName(d) {
+	if _, twice := p.blobs[d]; twice || head.Name != base.HexName(d) {
 		return fmt.Errorf("entry %.80q does not match its name, or is a duplicate", head.Name)
 	}
 	p.blobs[d] = data

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
@@ -87,7 +88,7 @@ func entries(tb testing.TB, change func(*tar.Header), pairs ...string) []byte {
 }
 
 func TestPackRefuses(t *testing.T) {
-	one := hexName(abi.SumDigest([]byte("one")))
+	one := base.HexName(abi.SumDigest([]byte("one")))
 	whole := entries(t, nil, packBundle, "b", one, "one")
 	if _, err := ParsePack(whole); err != nil {
 		t.Fatal(err)
@@ -95,9 +96,9 @@ func TestPackRefuses(t *testing.T) {
 	many := []string{packBundle, "b"}
 	for i := range packEntriesMax {
 		blob := string(rune('a' + i))
-		many = append(many, hexName(abi.SumDigest([]byte(blob))), blob)
+		many = append(many, base.HexName(abi.SumDigest([]byte(blob))), blob)
 	}
-	nothing := hexName(abi.SumDigest(nil))
+	nothing := base.HexName(abi.SumDigest(nil))
 	link := func(h *tar.Header) {
 		if h.Name != packBundle {
 			h.Typeflag, h.Linkname, h.Size = tar.TypeSymlink, "/etc/passwd", 0
@@ -158,8 +159,8 @@ func TestDirSource(t *testing.T) {
 	put("module.wasm", "module")
 	put("other.wasm", "other")
 	put("setup.vk", "setup")
-	put(hexName(digest("input")), "input")
-	put(hexName(digest("lost")), "something else")
+	put(base.HexName(digest("input")), "input")
+	put(base.HexName(digest("lost")), "something else")
 	put("letter.txt", "letter")
 	if err := os.Mkdir(filepath.Join(dir, "folder.model"), 0o700); err != nil {
 		t.Fatal(err)
@@ -237,7 +238,7 @@ func TestReceipts(t *testing.T) {
 	for name, text := range map[string]string{
 		"empty": "", "another task": strings.Repeat(" ", 3) + "{}", "unknown field": `{"x":1}`,
 	} {
-		if err := c.store.Write(receiptName(want.Task), []byte(text)); err != nil {
+		if err := c.conn.Store.Write(receiptName(want.Task), []byte(text)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := c.receiptIfAny(abi.TaskID{1}); !errors.Is(err, ErrStore) {

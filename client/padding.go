@@ -5,6 +5,9 @@ import (
 	"math/bits"
 	"strconv"
 	"time"
+
+	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 )
 
 // A run within its gas limit can overrun its time budget, because the machine is busy or because a
@@ -23,8 +26,6 @@ const (
 	// paddingLevelMax bounds a stored level. It stretches the shortest budget, quoteRoom, beyond the
 	// sandbox's default timeout.
 	paddingLevelMax = 15
-
-	paddingFolder = "cache/padding/"
 )
 
 // padding is the number of questions that remain until the padding level is 0 again.
@@ -49,12 +50,12 @@ func (b *Brain) paddingName(of series) string {
 	if of.local {
 		kind = "local"
 	}
-	return fmt.Sprintf(paddingFolder+"%s-%s-%s", hexName(b.module), of.phase, kind)
+	return fmt.Sprintf(connection.PaddingFolder+"%s-%s-%s", base.HexName(b.module), of.phase, kind)
 }
 
 // loadPadding reads a padding. A missing or corrupt file means none.
 func (c *Client) loadPadding(name string) padding {
-	text, err := c.store.Read(name)
+	text, err := c.conn.Store.Read(name)
 	if err != nil {
 		return 0
 	}
@@ -74,8 +75,8 @@ func (c *Client) advancePadding(name string, level int) {
 	switch next := max(old-1, padding(min(level, paddingLevelMax)*paddingDecay)); next {
 	case old:
 	case 0:
-		_ = c.store.Remove(name)
+		_ = c.conn.Store.Remove(name)
 	default:
-		_ = c.store.Write(name, strconv.AppendInt(nil, int64(next), 10))
+		_ = c.conn.Store.Write(name, strconv.AppendInt(nil, int64(next), 10))
 	}
 }

@@ -1,79 +1,34 @@
 package client
 
 import (
-	"cmp"
-	"fmt"
+	"context"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/transport"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 )
 
+// Lock holds the values that the client pinned at first use: the cluster and the node at each
+// address, each Brain's module, and each cluster's setup. It is stored as indented JSON, so that
+// people can read and review it.
+type Lock = connection.Lock
+
 // Pins returns a copy of the client's pins, which the caller may modify.
-func (c *Client) Pins() (*Lock, error) {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	return c.readLock()
-}
+func (c *Client) Pins() (*Lock, error) { return c.conn.Pins() }
 
 // AcceptChange replaces the pin that p reports as "old" with the value that it reports as "new". It
 // accepts nothing else, so a further change since the user's review is reported again. p.Code must
 // be [ProblemBrainChanged], [ProblemClusterChanged], [ProblemCertificateChanged] or
 // [ProblemSetupChanged]. A cluster that has stopped proving cannot be accepted this way.
 // AcceptChange returns [ErrChanged] if the old value is no longer pinned.
-func (c *Client) AcceptChange(p Problem) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	l, err := c.readLock()
+func (c *Client) AcceptChange(p Problem) error { return c.conn.AcceptChange(p) }
+
+// AcceptModule pins the Brain of this name to a module that the caller has reviewed or registered.
+// Unlike [OpenOptions.AcceptNew], it accepts no other module, and no change of cluster or setup.
+func (c *Client) AcceptModule(ctx context.Context, name string, module abi.Digest) (err error) {
+	defer c.conn.Closing(ctx, &err)
+	status, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
-	cluster := l.Clusters[c.addresses[0]]
-	switch p.Code {
-	case ProblemClusterChanged:
-		err = repin(l.Clusters, p.Values["node"], p, readCluster)
-	case ProblemCertificateChanged:
-		err = repin(l.Nodes, p.Values["node"], p, readNode)
-	case ProblemBrainChanged:
-		err = repin(l.Brains, cluster+"/"+p.Values["brain"], p, abi.ParseDigest)
-	case ProblemSetupChanged:
-		err = repin(l.Setups, cluster, p, abi.ParseDigest)
-	default:
-		err = fmt.Errorf("%w: %.40q is not a change that can be accepted", ErrUsage, p.Code)
-	}
-	if err != nil {
-		return err
-	}
-	return c.writeLock(l)
-}
-
-// repin replaces a pin that is still the old one.
-func repin[V comparable](
-	pins map[string]V, name string, p Problem, read func(string) (V, error),
-) error {
-	was, err := read(p.Values["old"])
-	is, newErr := read(p.Values["new"])
-	if err := cmp.Or(err, newErr); err != nil {
-		return fmt.Errorf("%w: %w", ErrUsage, err)
-	}
-	if now, seen := pins[name]; !seen || now != was {
-		return fmt.Errorf("%w: %w: the pin of %.80q has changed again: review it again",
-			ErrRefused, ErrChanged, name)
-	}
-	pins[name] = is
-	return nil
-}
-
-// readCluster parses a cluster id.
-func readCluster(id string) (string, error) {
-	_, err := abi.ParseDigest("sha256:" + id) // it has the same form
-	return id, err
-}
-
-// readNode parses the pin of a node.
-func readNode(who string) (string, error) {
-	if who == transport.ByAuthority {
-		return who, nil
-	}
-	_, err := abi.ParseAddress(who)
-	return who, err
+	return c.conn.PinModule(status.Cluster, name, module, true)
 }

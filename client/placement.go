@@ -260,7 +260,7 @@ func (c *Client) taskBlobs(id abi.TaskID, task *cerberusv1.Task) ([]PlacedBlob, 
 // be this client's own, unless the client is an admin.
 func (c *Client) Placement(ctx context.Context, id abi.TaskID) (*Placement, error) {
 	return c.placement(ctx, id, func() ([]*cerberusv1.Holding, error) {
-		resp, err := c.tasks.GetPlacement(ctx, &cerberusv1.GetPlacementRequest{Id: id[:]})
+		resp, err := c.conn.Tasks.GetPlacement(ctx, &cerberusv1.GetPlacementRequest{Id: id[:]})
 		return resp.GetHoldings(), base.WrapRPC("locate the task's blobs", err)
 	})
 }
@@ -269,7 +269,7 @@ func (c *Client) Placement(ctx context.Context, id abi.TaskID) (*Placement, erro
 // other tasks name them. It returns the nodes' receipts; a blob without receipts was retained.
 func (c *Client) RemoveTask(ctx context.Context, id abi.TaskID) (*Placement, error) {
 	return c.placement(ctx, id, func() ([]*cerberusv1.Holding, error) {
-		resp, err := c.tasks.RemoveTask(ctx, &cerberusv1.RemoveTaskRequest{Id: id[:]})
+		resp, err := c.conn.Tasks.RemoveTask(ctx, &cerberusv1.RemoveTaskRequest{Id: id[:]})
 		return resp.GetHoldings(), base.WrapRPC("remove task", err)
 	})
 }
@@ -277,11 +277,11 @@ func (c *Client) RemoveTask(ctx context.Context, id abi.TaskID) (*Placement, err
 func (c *Client) placement(
 	ctx context.Context, id abi.TaskID, ask func() ([]*cerberusv1.Holding, error),
 ) (*Placement, error) {
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := c.tasks.GetTask(ctx, &cerberusv1.GetTaskRequest{Id: id[:]})
+	resp, err := c.conn.Tasks.GetTask(ctx, &cerberusv1.GetTaskRequest{Id: id[:]})
 	if err != nil {
 		return nil, base.WrapRPC("get task", err)
 	}
@@ -293,5 +293,5 @@ func (c *Client) placement(
 	if err != nil {
 		return nil, err
 	}
-	return newPlacement(conn.cluster, id.String(), blobs, lines)
+	return newPlacement(conn.Cluster, id.String(), blobs, lines)
 }

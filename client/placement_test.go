@@ -222,11 +222,11 @@ func TestRevokeKeys(t *testing.T) {
 	} {
 		d := abi.SumDigest([]byte(name))
 		digests[name] = hex.EncodeToString(d[:])
-		if err := c.store.Write("keysets/"+name, append([]byte(name), d[:]...)); err != nil {
+		if err := c.conn.Store.Write("keysets/"+name, append([]byte(name), d[:]...)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := c.store.Write("keysets/default/ckks-13-c", []byte("damaged")); err != nil {
+	if err := c.conn.Store.Write("keysets/default/ckks-13-c", []byte("damaged")); err != nil {
 		t.Fatal(err)
 	}
 	p, err := c.RevokeKeys(t.Context(), DefaultKey, "ckks-13")

@@ -9,7 +9,7 @@ import (
 
 // Policy returns the limits of the cluster that admins may change.
 func (c *Client) Policy(ctx context.Context) (*cerberusv1.Policy, error) {
-	resp, err := c.nodes.GetPolicy(ctx, &cerberusv1.GetPolicyRequest{})
+	resp, err := c.conn.Nodes.GetPolicy(ctx, &cerberusv1.GetPolicyRequest{})
 	return resp.GetPolicy(), base.WrapRPC("read the policy", err)
 }
 
@@ -18,9 +18,9 @@ func (c *Client) Policy(ctx context.Context) (*cerberusv1.Policy, error) {
 func (c *Client) SetPolicy(
 	ctx context.Context, req *cerberusv1.SetPolicyRequest,
 ) (*cerberusv1.Policy, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
-	resp, err := c.nodes.SetPolicy(ctx, req)
+	resp, err := c.conn.Nodes.SetPolicy(ctx, req)
 	return resp.GetPolicy(), base.WrapRPC("change the policy", err)
 }

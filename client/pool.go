@@ -20,14 +20,14 @@ import (
 func (c *Client) Pools(
 	ctx context.Context, brain abi.BrainID, address abi.Address,
 ) (*cerberusv1.ListPoolsResponse, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
 	req := &cerberusv1.ListPoolsRequest{Brain: uint32(brain)}
 	if !address.IsZero() {
 		req.Address = address[:]
 	}
-	resp, err := c.pools.ListPools(ctx, req)
+	resp, err := c.conn.Pools.ListPools(ctx, req)
 	return resp, base.WrapRPC("list pools", err)
 }
 
@@ -47,7 +47,7 @@ type PoolTerms struct {
 // SetPool adds or changes a pool. Terms without a role remove it, and return its bond. Admins
 // manage admitted pools, and accounts their own bonded ones.
 func (c *Client) SetPool(ctx context.Context, address abi.Address, terms PoolTerms) error {
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
@@ -59,20 +59,20 @@ func (c *Client) SetPool(ctx context.Context, address abi.Address, terms PoolTer
 		Brain: uint32(terms.Brain), Bond: terms.Bond,
 	}
 	if terms.Key != nil {
-		consent := terms.Key.Sign(pool.Consent(conn.cluster, terms.Account))
+		consent := terms.Key.Sign(pool.Consent(conn.Cluster, terms.Account))
 		req.Consent = consent[:]
 	}
-	_, err = c.pools.SetPool(ctx, req)
+	_, err = c.conn.Pools.SetPool(ctx, req)
 	return base.WrapRPC("set the pool", err)
 }
 
 // SetPoolStake sets the units that one assignment of a bonded pool puts at risk. "0" closes the
 // cluster to bonded pools. It needs the admin role.
 func (c *Client) SetPoolStake(ctx context.Context, units string) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.pools.SetPoolStake(ctx, &cerberusv1.SetPoolStakeRequest{Stake: units})
+	_, err := c.conn.Pools.SetPoolStake(ctx, &cerberusv1.SetPoolStakeRequest{Stake: units})
 	return base.WrapRPC("set the stake", err)
 }
 
@@ -81,16 +81,20 @@ func (c *Client) SetPoolStake(ctx context.Context, units string) error {
 func (c *Client) SetBrainMembers(
 	ctx context.Context, req *cerberusv1.SetBrainMembersRequest,
 ) error {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.pools.SetBrainMembers(ctx, req)
+	_, err := c.conn.Pools.SetBrainMembers(ctx, req)
 	return base.WrapRPC("set the members", err)
 }
 
 // WorkerService returns the service client of a worker, for a client whose identity is a pool's
 // key. Call [Client.Connect] first. Refusals are of the type [*RPCError].
-func (c *Client) WorkerService() cerberusv1connect.WorkerServiceClient { return c.workers }
+func (c *Client) WorkerService() cerberusv1connect.WorkerServiceClient {
+	t := c.conn.Transport
+	return cerberusv1connect.NewWorkerServiceClient(t.HTTP, c.conn.Addresses[0],
+		connect.WithInterceptors(connect.UnaryInterceptorFunc(asRPCErrors)), t.Options)
+}
 
 func asRPCErrors(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 )
 
 // A preload loads the module that a sealed Brain had at its last use, while [Client.Open] is still
@@ -44,14 +45,14 @@ func (c *Client) expectedModule(name string, pin *abi.Digest) (abi.Digest, bool)
 	if err != nil {
 		return abi.Digest{}, false
 	}
-	digest, ok := pins.Brains[pins.Clusters[c.addresses[0]]+"/"+name]
+	digest, ok := pins.Brains[pins.Clusters[c.conn.Addresses[0]]+"/"+name]
 	return digest, ok
 }
 
 // loadCached returns a Brain that has only the guest of a sealed module in the cache. It returns
 // nil on any failure, which the regular load then meets and reports.
 func (c *Client) loadCached(ctx context.Context, digest abi.Digest) *Brain {
-	module, err := c.store.Read(cacheName(digest))
+	module, err := c.conn.Store.Read(connection.CacheName(digest))
 	if err != nil {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
@@ -21,15 +22,15 @@ func TestPreloadServesOnlyThePinnedModule(t *testing.T) {
 	}
 
 	pinned, other := abi.SumDigest(module), abi.Digest{1}
-	err = c.writeLock(&Lock{
-		Clusters: map[string]string{c.addresses[0]: "cluster"},
+	err = connection.WriteIndented(c.conn.Store, connection.LockFile, &Lock{
+		Clusters: map[string]string{c.conn.Addresses[0]: "cluster"},
 		Brains:   map[string]abi.Digest{"cluster/risk": pinned, "cluster/corrupt": other},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range []abi.Digest{pinned, other} {
-		if err := c.store.Write(cacheName(d), module); err != nil {
+		if err := c.conn.Store.Write(connection.CacheName(d), module); err != nil {
 			t.Fatal(err)
 		}
 	}

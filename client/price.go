@@ -115,7 +115,7 @@ func (c *Client) settle(ctx context.Context, task string, cost *Cost) {
 	}
 	ctx, stop := context.WithTimeout(ctx, receiptWait)
 	defer stop()
-	resp, err := c.accounts.GetReceipt(ctx, &cerberusv1.GetReceiptRequest{
+	resp, err := c.conn.Accounts.GetReceipt(ctx, &cerberusv1.GetReceiptRequest{
 		Which: &cerberusv1.GetReceiptRequest_Task{Task: id[:]},
 	})
 	if err != nil { // the answer is worth more than the number of its receipt
@@ -169,4 +169,10 @@ func (p Payment) limits() voucher.Limits {
 		MaxPrice: p.MaxPrice, MaxTotal: p.MaxTotal, Payer: p.Payer, Budget: p.Budget,
 		Approver: p.Approver,
 	}
+}
+
+// Account returns the account of an address; the zero address means the client's own. Any other
+// account requires the admin role or permission to spend from it.
+func (c *Client) Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error) {
+	return c.conn.Account(ctx, who)
 }

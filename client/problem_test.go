@@ -42,17 +42,17 @@ func troubles(t *testing.T) map[string]trouble {
 	node := abi.Address{1}
 	return map[string]trouble{
 		ProblemBrainChanged: {func(_ *testing.T, c *Client) error {
-			return again(c.pinModule(clusterA, "exam", one, false),
-				c.pinModule(clusterA, "exam", two, false))
+			return again(c.conn.PinModule(clusterA, "exam", one, false),
+				c.conn.PinModule(clusterA, "exam", two, false))
 		}, ErrChanged, map[string]string{"brain": "exam", "old": one.String(), "new": two.String()}},
 		ProblemClusterChanged: {func(_ *testing.T, c *Client) error {
-			return again(c.pinCluster("a", false), c.pinCluster("b", false))
+			return again(c.conn.PinCluster("a", false), c.conn.PinCluster("b", false))
 		}, ErrChanged, map[string]string{"node": "http://node", "old": "a", "new": "b"}},
 		ProblemSetupChanged: {func(_ *testing.T, c *Client) error {
-			return again(c.pinSetup(clusterA, one, false), c.pinSetup(clusterA, abi.Digest{}, false))
+			return again(c.conn.PinSetup(clusterA, one, false), c.conn.PinSetup(clusterA, abi.Digest{}, false))
 		}, ErrChanged, map[string]string{"old": one.String()}},
 		ProblemCertificateChanged: {func(_ *testing.T, c *Client) error {
-			err := again(c.pinNode("https://n", transport.ByAuthority), c.pinNode("https://n", "0x1"))
+			err := again(c.conn.PinNode("https://n", transport.ByAuthority), c.conn.PinNode("https://n", "0x1"))
 			return base.WrapRPC("ask", connect.NewError(connect.CodeUnavailable, fmt.Errorf("dial: %w", err)))
 		}, ErrChanged, map[string]string{"node": "https://n", "old": "authority", "new": "0x1"}},
 		ProblemLibraryChanged: {func(_ *testing.T, c *Client) error {
@@ -162,7 +162,7 @@ func outerTroubles() map[string]trouble {
 			b := &Brain{manifest: &abi.Manifest{Outputs: []abi.Output{{Name: "y", Bound: 1}}}}
 			return b.checkScores(scores{"y": {2}}, nil)
 		}, ErrRefused, nil},
-		ProblemStore: {func(t *testing.T, c *Client) error {
+		ProblemStore: {func(t *testing.T, _ *Client) error {
 			dir, err := NewDirStore(t.TempDir())
 			if err != nil {
 				t.Fatal(err)
@@ -170,8 +170,7 @@ func outerTroubles() map[string]trouble {
 			if err := os.WriteFile(filepath.Join(dir.Root(), receiptFolder), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			c.store = tellingStore{dir}
-			return c.writeReceipt(&Receipt{Task: "1"})
+			return pinnerIn(dir).writeReceipt(&Receipt{Task: "1"})
 		}, nil, map[string]string{"file": "receipts/1.json"}},
 	}
 }
@@ -200,7 +199,7 @@ func TestProblems(t *testing.T) {
 			t.Errorf("%s: %q", code, got.Values)
 		}
 	}
-	if err := storeProblem("x", os.ErrNotExist); errors.As(err, new(Problem)) {
+	if _, err := pinner().conn.Store.Read("x"); errors.As(err, new(Problem)) {
 		t.Error("a file that is not there is a problem")
 	}
 }

@@ -66,13 +66,13 @@ func (c *Client) writeReceipt(r *Receipt) error {
 	if err != nil {
 		return fmt.Errorf("write receipt: %w", err)
 	}
-	return c.store.Write(receiptName(r.Task), append(raw, '\n'))
+	return c.conn.Store.Write(receiptName(r.Task), append(raw, '\n'))
 }
 
 // Receipt returns the client's record of a task that it submitted. The error wraps fs.ErrNotExist
 // for any other task, and [ErrStore] if the receipt is corrupt.
 func (c *Client) Receipt(id abi.TaskID) (*Receipt, error) {
-	raw, err := c.store.Read(receiptName(id.String()))
+	raw, err := c.conn.Store.Read(receiptName(id.String()))
 	if err != nil {
 		return nil, err
 	}

@@ -60,7 +60,7 @@ func (c *Client) firstOutputs(id abi.TaskID, digests []NamedDigest) ([]NamedDige
 		return nil, fmt.Errorf("record the outputs: %w", err)
 	}
 
-	err = c.store.Create(outputsName(id), text)
+	err = c.conn.Store.Create(outputsName(id), text)
 	if errors.Is(err, fs.ErrExist) {
 		return c.pinnedOutputs(id)
 	}
@@ -69,7 +69,7 @@ func (c *Client) firstOutputs(id abi.TaskID, digests []NamedDigest) ([]NamedDige
 
 // pinnedOutputs returns the outputs that [Client.pinOutputs] has recorded, or nil.
 func (c *Client) pinnedOutputs(id abi.TaskID) ([]NamedDigest, error) {
-	text, err := c.store.Read(outputsName(id))
+	text, err := c.conn.Store.Read(outputsName(id))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -165,7 +165,7 @@ func (b *Brain) prepareRenewedKeys(ctx context.Context) error {
 	b.client.keyring.RevokeDue(ctx)
 
 	upload := func(k *keyring.Keys) error {
-		_, err := b.uploadAll(ctx, b.client.blobs, k, nil, new(Bytes))
+		_, err := b.uploadAll(ctx, b.client.conn.Blobs, k, nil, new(Bytes))
 		return err
 	}
 

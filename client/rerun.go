@@ -48,9 +48,9 @@ func (b *Brain) rerun(ctx context.Context, s *sending) *rerun {
 	r := &rerun{stop: stop, done: make(chan struct{})}
 	go func() {
 		defer close(r.done)
-		started := b.client.now()
+		started := b.client.conn.Now()
 		r.outputs, r.err = b.again.run(ctx, b, s)
-		r.took = b.client.now().Sub(started)
+		r.took = b.client.conn.Now().Sub(started)
 	}()
 	return r
 }
@@ -107,7 +107,7 @@ func (b *Brain) rerunSubmitted(
 
 	s.keys = &keyring.Keys{Digest: receipt.KeySet}
 	for _, in := range receipt.Inputs {
-		data, err := b.client.download(ctx, in.Digest, cipherBytesMax)
+		data, err := b.client.conn.Download(ctx, in.Digest, cipherBytesMax)
 		if err != nil {
 			return nil, base.WrapRPC("download input "+base.Clean(in.Name)+" for the rerun", err)
 		}
@@ -137,7 +137,7 @@ func (b *Brain) rerunSubmitted(
 func (c *Client) submittedKeySet(
 	ctx context.Context, key keyring.Order, digest abi.Digest,
 ) ([]byte, error) {
-	node := func(d abi.Digest, limit int64) ([]byte, error) { return c.download(ctx, d, limit) }
+	node := func(d abi.Digest, limit int64) ([]byte, error) { return c.conn.Download(ctx, d, limit) }
 	set, err := c.findKeySet(digest, []Source{node})
 	if err == nil || !key.Renewed() {
 		return set, err

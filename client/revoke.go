@@ -15,13 +15,13 @@ func (c *Client) RevokeKeys(ctx context.Context, name, params string) (*Placemen
 	if err != nil {
 		return nil, err
 	}
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
 	var lines []*cerberusv1.Holding
 	for _, set := range sets {
-		resp, err := c.blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: set.Digest[:]})
+		resp, err := c.conn.Blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: set.Digest[:]})
 		err = base.WrapRPC("revoke "+set.Name, err)
 		if base.RefusedFor(err, "unknown_blob") {
 			continue // it was never sent, or is forgotten
@@ -31,7 +31,7 @@ func (c *Client) RevokeKeys(ctx context.Context, name, params string) (*Placemen
 		}
 		lines = append(lines, resp.GetHoldings()...)
 	}
-	return newPlacement(conn.cluster, "", sets, lines)
+	return newPlacement(conn.Cluster, "", sets, lines)
 }
 
 // madeKeySets lists the key sets in the store that were made from a secret key.

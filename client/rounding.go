@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
@@ -41,9 +42,9 @@ func (b *Brain) grids(ctx context.Context, d *derived, args abi.Args) (*stated.G
 		return g, nil
 	}
 
-	name := "cache/plans/" + hexName(abi.LabelledDigest(gridsLabel, b.module[:], d.digest[:]))
+	name := "cache/plans/" + base.HexName(abi.LabelledDigest(gridsLabel, b.module[:], d.digest[:]))
 	g := new(stated.Grids)
-	text, err := b.client.store.Read(name)
+	text, err := b.client.conn.Store.Read(name)
 	if err == nil && json.Unmarshal(text, g) == nil && coversOutputs(g, d) {
 		d.grids.Store(g)
 		return g, nil
@@ -60,7 +61,7 @@ func (b *Brain) grids(ctx context.Context, d *derived, args abi.Args) (*stated.G
 
 	g = stated.GridsOf(b.manifest, b.manifest.OutputsFor(args), noise)
 	if text, err := json.Marshal(g); err == nil {
-		_ = b.client.store.Write(name, text) // The next process can compute them again.
+		_ = b.client.conn.Store.Write(name, text) // The next process can compute them again.
 	}
 	d.grids.Store(g)
 	return g, nil

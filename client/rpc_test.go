@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -84,7 +85,7 @@ func (n *statusNode) RetireBrain(
 func (n *statusNode) dial(t *testing.T) *Client {
 	t.Helper()
 	if n.status == nil {
-		n.status = &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, clusterIDBytes)}
+		n.status = &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)}
 	}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(n))
@@ -177,7 +178,7 @@ func TestWaitReadyWaits(t *testing.T) {
 // TestCloseEndsConnections: a closed client leaves neither connections nor what serves them.
 func TestCloseEndsConnections(t *testing.T) {
 	n := &statusNode{
-		status: &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, clusterIDBytes)},
+		status: &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)},
 	}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(n))
@@ -229,10 +230,10 @@ func TestNothingIsPinnedWithoutACluster(t *testing.T) {
 	if _, err := c.Connect(t.Context(), false); !errors.Is(err, ErrVerification) {
 		t.Errorf("%v", err)
 	}
-	if l, err := c.readLock(); err != nil || len(l.Clusters) != 0 {
+	if l, err := c.Pins(); err != nil || len(l.Clusters) != 0 {
 		t.Errorf("pinned %v, %v", l, err)
 	}
-	n.status = &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, clusterIDBytes)}
+	n.status = &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)}
 	if _, err := c.Connect(t.Context(), false); err != nil {
 		t.Error(err)
 	}
@@ -252,7 +253,7 @@ func TestNewChecksItsConfiguration(t *testing.T) {
 	own.Close()
 	own.Close()
 	damaged := NewMemStore()
-	if err := damaged.Write(identityFile, []byte("x")); err != nil {
+	if err := damaged.Write(connection.IdentityFile, []byte("x")); err != nil {
 		t.Fatal(err)
 	}
 	_, err = New(Config{Node: DefaultNode, Store: damaged, Sandbox: newSandbox(t)})

@@ -71,7 +71,7 @@ type SealOptions struct {
 // cluster and the last day, and compared author and serial with those seen before. It returns
 // [ErrNoSeal] if there is none, also from a node that predates seals.
 func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (_ *Seal, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	s, err := c.verifiedSeal(ctx, ref, opts)
 	// During a sale, another call can pin a newer record while this one is on its way.
 	for attempt := 1; errors.Is(err, ErrVerification) && attempt < retry.AttemptsMax; attempt++ {
@@ -81,7 +81,7 @@ func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (_ *Sea
 }
 
 func (c *Client) verifiedSeal(ctx context.Context, ref string, opts SealOptions) (*Seal, error) {
-	conn, err := c.connect(ctx, opts.AcceptNew)
+	conn, err := c.conn.Connect(ctx, opts.AcceptNew)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (c *Client) verifiedSeal(ctx context.Context, ref string, opts SealOptions)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.signed.Check(conn.cluster, s.Name, c.now()); errors.Is(err, seal.ErrExpired) {
+	if err := s.signed.Check(conn.Cluster, s.Name, c.conn.Now()); errors.Is(err, seal.ErrExpired) {
 		return nil, members.Expired(s.signed, seal.ErrExpired)
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
@@ -103,7 +103,7 @@ func (c *Client) verifiedSeal(ctx context.Context, ref string, opts SealOptions)
 // Seals lists the cluster's seals by name, including expired ones. It verifies their signatures but
 // pins nothing. A node that predates seals has none.
 func (c *Client) Seals(ctx context.Context) ([]*Seal, error) {
-	resp, err := c.seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{})
+	resp, err := c.conn.Seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{})
 	if connect.CodeOf(err) == connect.CodeUnimplemented {
 		return nil, nil
 	}
@@ -126,7 +126,7 @@ func (c *Client) findSeal(ctx context.Context, ref string) (*Seal, error) {
 	if !abi.ValidName(ref) {
 		return nil, missing
 	}
-	resp, err := c.seals.GetSeal(ctx, &cerberusv1.GetSealRequest{Name: ref})
+	resp, err := c.conn.Seals.GetSeal(ctx, &cerberusv1.GetSealRequest{Name: ref})
 	switch refusal := base.WrapRPC("get seal "+ref, err); {
 	case err == nil:
 		s, err := parseSeal(resp.GetSeal())

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
@@ -42,7 +43,7 @@ type archiveEntry struct {
 	Customers []abi.Address `json:"customers,omitempty"`
 }
 
-func archivePath(module abi.Digest) string { return archiveDir + "/" + hexName(module) }
+func archivePath(module abi.Digest) string { return archiveDir + "/" + base.HexName(module) }
 
 // readArchiveEntry returns an entry whose module is zero if the file does not exist.
 func (c *Client) readArchiveEntry(file string) (*archiveEntry, error) {
@@ -52,7 +53,7 @@ func (c *Client) readArchiveEntry(file string) (*archiveEntry, error) {
 
 // ArchivedVersions returns the versions that the store holds, oldest first. It needs no node.
 func (c *Client) ArchivedVersions() ([]ArchivedVersion, error) {
-	files, err := c.store.List(archiveDir)
+	files, err := c.conn.Store.List(archiveDir)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +101,7 @@ func (c *Client) ForgetVersion(module abi.Digest) error {
 
 	// The entry goes last, so that an interrupted call leaves no model that is not listed.
 	for _, extension := range []string{".model", ".wasm", ".json"} {
-		if err := c.store.Remove(path + extension); err != nil {
+		if err := c.conn.Store.Remove(path + extension); err != nil {
 			return err
 		}
 	}
@@ -109,7 +110,7 @@ func (c *Client) ForgetVersion(module abi.Digest) error {
 
 // storedOffers returns the store's seals, in any cluster, that have a module and its model.
 func (c *Client) storedOffers(module abi.Digest) ([]*authored, error) {
-	files, err := c.store.List("seals")
+	files, err := c.conn.Store.List("seals")
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +160,7 @@ func (c *Client) archiveRetired(ctx context.Context, name string, stored *author
 		return nil
 	}
 
-	model, err := c.store.Read(stored.path + ".secret")
+	model, err := c.conn.Store.Read(stored.path + ".secret")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -193,7 +194,7 @@ func (c *Client) archiveVersion(
 	if err != nil {
 		return nil, err
 	}
-	files, err := c.store.List(archiveDir)
+	files, err := c.conn.Store.List(archiveDir)
 	if err != nil {
 		return nil, err
 	}
@@ -204,23 +205,23 @@ func (c *Client) archiveVersion(
 	}
 
 	if module == nil {
-		module, _ = c.cached(ctx, digest, abi.ModuleBytesMax) // Each later record tries again.
+		module, _ = c.conn.Cached(ctx, digest, abi.ModuleBytesMax) // Each later record tries again.
 	}
 	if manifest, err := abi.ModuleManifest(module); err == nil {
 		e.Version = manifest.Version
 	}
 	e.Module = digest
 	e.Seal = cmp.Or(e.Seal, name)
-	e.Archived = cmp.Or(e.Archived, c.now().UTC())
+	e.Archived = cmp.Or(e.Archived, c.conn.Now().UTC())
 	e.ModuleBytes, e.ModelBytes = int64(len(module)), int64(len(model))
 
 	// The entry comes first, so that an interrupted call leaves no model that is not listed.
 	err = c.writeSealFile(path+".json", e)
 	if err == nil && !hasModel {
-		err = c.store.Write(path+".model", model)
+		err = c.conn.Store.Write(path+".model", model)
 	}
 	if err == nil && module != nil {
-		err = c.store.Write(path+".wasm", module)
+		err = c.conn.Store.Write(path+".wasm", module)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("archive the model of %s: %w", name, err)

@@ -25,7 +25,7 @@ func (b *Brain) askSealed(ctx context.Context, request []byte) (*Result, error) 
 
 // askBlockAhead has the members answer row i, and as many rows after it as one block takes.
 func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 
 	if err := b.agreed(); err != nil {
 		return err

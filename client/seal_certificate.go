@@ -35,7 +35,7 @@ type Certificate struct {
 func (c *Client) VerifyCertificate(
 	ctx context.Context, file []byte, requester abi.Address,
 ) (_ *Certificate, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	proven, err := certificate.Parse(file)
 	if err != nil {
 		return nil, certificateError(err)
@@ -52,7 +52,7 @@ func (c *Client) VerifyCertificate(
 			"requester's address from the requester itself, and pass it with --requester", ErrVerification,
 			cmp.Or(requester, c.Address()))
 	}
-	if err := proven.Verify(ctx, c.counting(ctx, "verify proofs")); err != nil {
+	if err := proven.Verify(ctx, c.conn.Counting(ctx, "verify proofs")); err != nil {
 		return nil, certificateError(err)
 	}
 	cert := &Certificate{
@@ -61,11 +61,11 @@ func (c *Client) VerifyCertificate(
 	if cert.Model, err = c.LoadCommitted(ctx, proven.Subject.Module, r.Author); err != nil {
 		return nil, err
 	}
-	if last, err := c.store.Read(cert.Model.lastSample()); err == nil && own && r.Sampled {
+	if last, err := c.conn.Store.Read(cert.Model.lastSample()); err == nil && own && r.Sampled {
 		cert.Outdated = !bytes.Equal(last, cert.Request[:])
 	}
 	if own {
-		_ = c.store.Remove(cert.Model.unansweredFile(cert.Request)) // A failure only keeps a warning.
+		_ = c.conn.Store.Remove(cert.Model.unansweredFile(cert.Request)) // A failure only keeps a warning.
 	}
 	return cert, nil
 }
@@ -150,11 +150,4 @@ func certificateError(err error) error {
 		return fmt.Errorf("%w: %w", ErrVerification, err)
 	}
 	return err
-}
-
-// counting returns a function that reports the progress of a phase.
-func (c *Client) counting(ctx context.Context, phase string) func(done, total int) {
-	return func(done, total int) {
-		c.event(ctx, Event{Phase: phase, Done: int64(done), Total: int64(total)})
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -46,7 +47,7 @@ type localBrain interface {
 func (c *Client) OpenCommitted(
 	ctx context.Context, ref string, opts SealOptions,
 ) (_ *CommittedModel, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	name, pin, err := parseRef(ref)
 	if err != nil {
 		return nil, err
@@ -56,14 +57,14 @@ func (c *Client) OpenCommitted(
 		if err == nil && s.Kind != SealBrain {
 			err = fmt.Errorf("%w: %s %w", ErrUsage, s.Name, wording.ErrSealedList)
 		} else if err == nil && pin == nil {
-			pin, err = &s.Subject, c.pinModule(s.signed.Cluster, name, s.Subject, opts.AcceptNew)
+			pin, err = &s.Subject, c.conn.PinModule(s.signed.Cluster, name, s.Subject, opts.AcceptNew)
 		}
 		if err != nil {
 			return nil, err
 		}
 		opts.Author = s.Author
 	}
-	module, err := c.cached(ctx, *pin, abi.ModuleBytesMax)
+	module, err := c.conn.Cached(ctx, *pin, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, fmt.Errorf("fetch module: %w", err)
 	}
@@ -181,14 +182,14 @@ func (m *CommittedModel) Challenge(
 	r, err := certificate.NewRequest(certificate.Header{
 		Author: m.Author, Module: m.Module(), Circuit: circuit.Digest,
 		TableRows: uint32(s.TableRows), Sampled: s.Sampled,
-	}, rows, keys, c.identity)
+	}, rows, keys, c.conn.Identity)
 	if err != nil {
 		return nil, id, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	if id = r.ID(); s.Sampled {
-		err = c.store.Write(m.lastSample(), id[:])
+		err = c.conn.Store.Write(m.lastSample(), id[:])
 	}
-	err = errors.Join(err, c.store.Write(m.unansweredFile(id), nil), c.Disclose(requests))
+	err = errors.Join(err, c.conn.Store.Write(m.unansweredFile(id), nil), c.Disclose(requests))
 	if err != nil {
 		return nil, id, err
 	}
@@ -205,12 +206,12 @@ func (m *CommittedModel) lastSample() string {
 // maker of planted keys could forge proofs, and corrupt ones would make an author refuse this
 // client.
 func (c *Client) circuitKeys(ctx context.Context, circuit *certificate.Circuit) ([]byte, error) {
-	name := "cache/circuits/" + hexName(circuit.Digest)
+	name := "cache/circuits/" + base.HexName(circuit.Digest)
 	sign := func(keys []byte) []byte {
 		signature := c.Sign(abi.LabelledDigest("cerberus circuit keys v1", circuit.Digest[:], keys))
 		return signature[:]
 	}
-	if file, _ := c.store.Read(name); len(file) > identity.SignatureBytes {
+	if file, _ := c.conn.Store.Read(name); len(file) > identity.SignatureBytes {
 		signature, keys := file[:identity.SignatureBytes], file[identity.SignatureBytes:]
 		if subtle.ConstantTimeCompare(signature, sign(keys)) == 1 {
 			return keys, nil
@@ -221,5 +222,5 @@ func (c *Client) circuitKeys(ctx context.Context, circuit *certificate.Circuit) 
 	if err != nil {
 		return nil, err
 	}
-	return keys, c.store.Write(name, slices.Concat(sign(keys), keys))
+	return keys, c.conn.Store.Write(name, slices.Concat(sign(keys), keys))
 }

@@ -172,15 +172,15 @@ func (c *Client) Disclose(requests [][]byte) error {
 		digests = append(digests, d[:]...)
 	}
 	name := abi.SumDigest(digests)
-	return c.store.Write(path.Join(disclosedFolder, fmt.Sprintf("%x", name[:])), digests)
+	return c.conn.Store.Write(path.Join(disclosedFolder, fmt.Sprintf("%x", name[:])), digests)
 }
 
 // disclosed returns the digests of the disclosed rows.
 func (c *Client) disclosed() (map[abi.Digest]bool, error) {
 	rows := make(map[abi.Digest]bool)
-	files, err := c.store.List(disclosedFolder)
+	files, err := c.conn.Store.List(disclosedFolder)
 	for _, file := range files {
-		digests, err := c.store.Read(file)
+		digests, err := c.conn.Store.Read(file)
 		if err != nil {
 			return nil, err
 		} else if len(digests)%abi.DigestBytes != 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -24,7 +25,7 @@ const defaultSealValid = 40 * 24 * time.Hour
 // sealDraft is the next record of a seal, on its way from the author's terms to the log.
 type sealDraft struct {
 	client *Client
-	conn   *connection
+	conn   *connection.Contact
 	stored *authored
 	// current is the cluster's seal of this author and name, or nil.
 	current *seal.Signed
@@ -52,25 +53,25 @@ func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error)
 		return nil, fmt.Errorf("%w: %q is not a valid name for a seal: use 1 to 64 letters from a to z, "+
 			"digits, spaces, underscores, hyphens and dots", ErrUsage, name)
 	}
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
-	if has := conn.status.GetLevel(); has < level.Seals {
+	if has := conn.Status.GetLevel(); has < level.Seals {
 		return nil, fmt.Errorf("%w: this cluster has level %d, and seals need level %d: upgrade all "+
 			"nodes and run `cerberus cluster upgrade`", ErrRefused, has, level.Seals)
 	}
-	stored, err := c.readAuthored(conn.cluster, name)
+	stored, err := c.readAuthored(conn.Cluster, name)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := c.seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{Name: name})
+	resp, err := c.conn.Seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{Name: name})
 	if err != nil {
 		return nil, base.WrapRPC("list seals", err)
 	}
 	d := &sealDraft{
 		client: c, conn: conn, stored: stored,
-		record: seal.Record{Cluster: conn.cluster, Name: name, Author: c.Address()},
+		record: seal.Record{Cluster: conn.Cluster, Name: name, Author: c.Address()},
 	}
 	texts := resp.GetRemoved()
 	for _, m := range resp.GetSeals() {
@@ -99,7 +100,7 @@ func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error)
 // findPrevious sets the previous record and the next serial, given the cluster's highest serial.
 func (d *sealDraft) findPrevious(ctx context.Context, listed uint64) error {
 	stored, r := d.stored, &d.record
-	pins, err := readTable[sealPin](d.client.store, sealsLock)
+	pins, err := connection.ReadTable[sealPin](d.client.conn.Store, connection.SealsFile)
 	if err != nil {
 		return err
 	}
@@ -157,7 +158,7 @@ func (d *sealDraft) publish(
 		return nil, err
 	}
 	contents := seal.Contents{Secret: secret, Quotas: d.next.Quotas}
-	signed, envelope, err := seal.Seal(d.record, contents, d.next.Recipients, c.identity)
+	signed, envelope, err := seal.Seal(d.record, contents, d.next.Recipients, c.conn.Identity)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
@@ -174,8 +175,8 @@ func (d *sealDraft) publish(
 	if err != nil {
 		return nil, err
 	}
-	if _, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_ENVELOPE, signed.Envelope, envelope, nil,
-		c.transfer(ctx, "upload envelope")); err != nil {
+	if _, err := c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_ENVELOPE, signed.Envelope, envelope, nil,
+		c.conn.Progress(ctx, "upload envelope")); err != nil {
 		return nil, base.WrapRPC("upload the envelope", err)
 	}
 	published, err := c.sendSeal(ctx, &cerberusv1.PublishSealRequest{
@@ -255,7 +256,7 @@ func (d *sealDraft) applyTerms(
 	if d.next.Valid < 0 {
 		return fmt.Errorf("%w: a seal cannot be valid for a negative time", ErrUsage)
 	}
-	now, r := d.client.now(), &d.record
+	now, r := d.client.conn.Now(), &d.record
 	r.Kind, r.Subject, r.Date, r.LastDay = subject.Kind, subject.Digest, now, now.Add(d.next.Valid)
 	if d.keepDates {
 		r.Date, r.LastDay = d.current.Date, d.current.LastDay
@@ -314,7 +315,7 @@ func (d *sealDraft) chooseMembers(ctx context.Context, given []abi.Address) ([]a
 	if err != nil {
 		return nil, err
 	}
-	if self := d.conn.status.GetNodeAddress(); len(nodes) == 1 && len(self) == abi.AddressBytes {
+	if self := d.conn.Status.GetNodeAddress(); len(nodes) == 1 && len(self) == abi.AddressBytes {
 		return []abi.Address{abi.Address(self)}, nil
 	}
 	return nil, fmt.Errorf("%w: the cluster has %d nodes: name those that may hold the secret with "+
@@ -332,7 +333,7 @@ func (d *sealDraft) findRecipients(ctx context.Context) error {
 	members := d.record.Members
 	recipients, errs := make([]seal.Recipient, len(members)), make([]error, len(members))
 	inParallel(members, func(i int, member abi.Address) {
-		recipients[i], errs[i] = d.client.recipientOf(ctx, d.conn.cluster, member)
+		recipients[i], errs[i] = d.client.recipientOf(ctx, d.conn.Cluster, member)
 		if errors.Is(errs[i], ErrUnreachable) && d.previous != nil {
 			if j := slices.Index(d.previous.members(), member); j >= 0 {
 				recipients[i], errs[i] = d.previous.Recipients[j], nil
@@ -347,7 +348,7 @@ func (d *sealDraft) findRecipients(ctx context.Context) error {
 func (c *Client) recipientOf(
 	ctx context.Context, cluster string, member abi.Address,
 ) (seal.Recipient, error) {
-	conn, err := c.transport.DialMember(ctx, member)
+	conn, err := c.conn.Transport.DialMember(ctx, member)
 	if err != nil {
 		return seal.Recipient{}, err
 	}
@@ -366,7 +367,7 @@ func (c *Client) recipientOf(
 // remember stores the published record's terms and secret, and pins the record and its module.
 func (d *sealDraft) remember(signed *seal.Signed, secret []byte) error {
 	c := d.client
-	if err := c.store.Write(d.stored.path+".secret", secret); err != nil {
+	if err := c.conn.Store.Write(d.stored.path+".secret", secret); err != nil {
 		return err
 	}
 	d.stored.Published, d.stored.Pending = &d.next, nil
@@ -374,7 +375,7 @@ func (d *sealDraft) remember(signed *seal.Signed, secret []byte) error {
 		return err
 	}
 	if signed.Kind == seal.Brain {
-		if err := c.pinModule(signed.Cluster, signed.Name, signed.Subject, true); err != nil {
+		if err := c.conn.PinModule(signed.Cluster, signed.Name, signed.Subject, true); err != nil {
 			return err
 		}
 	}
@@ -411,7 +412,7 @@ func (d *sealDraft) checkPricePause(ctx context.Context, price typed.Amount) err
 		return nil
 	}
 	health, err := d.client.Health(ctx)
-	if until := time.UnixMilli(health.GetPricesPausedUntilMs()); until.After(d.client.now()) {
+	if until := time.UnixMilli(health.GetPricesPausedUntilMs()); until.After(d.client.conn.Now()) {
 		return fmt.Errorf("%w: prices cannot change so soon after a restore, so nothing was published: "+
 			"retry after %s", ErrRefused, until.UTC().Format(time.RFC3339))
 	}

@@ -18,13 +18,13 @@ func (c *Client) SealAgain(s *Seal, change func(*seal.Record)) (*seal.Signed, []
 	if err != nil {
 		return nil, nil, err
 	}
-	secret, err := c.store.Read(stored.path + ".secret")
+	secret, err := c.conn.Store.Read(stored.path + ".secret")
 	if err != nil {
 		return nil, nil, err
 	}
 	change(&record)
 	return seal.Seal(record, seal.Contents{Secret: secret, Quotas: stored.Published.Quotas},
-		stored.Published.Recipients, c.identity)
+		stored.Published.Recipients, c.conn.Identity)
 }
 
 // PublishWithEnvelope signs and publishes a record with any envelope. It asks no member to confirm,
@@ -38,7 +38,7 @@ func (c *Client) PublishWithEnvelope(
 		return err
 	}
 	digest := abi.SumDigest(envelope)
-	_, err = c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_ENVELOPE, digest, envelope, nil,
+	_, err = c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_ENVELOPE, digest, envelope, nil,
 		func(int64, int64) {})
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (c *Client) PublishWithEnvelope(
 	uploaded()
 	body, _, _ := bytes.Cut(s.Text(), []byte("\nenvelope "))
 	body = fmt.Appendf(bytes.Clone(body), "\nenvelope %x\n", digest[:])
-	signature := c.identity.Sign(sha256.Sum256(body))
+	signature := c.conn.Identity.Sign(sha256.Sum256(body))
 	text := fmt.Appendf(body, "signature %x\n", signature[:])
 	_, err = c.sendSeal(ctx, &cerberusv1.PublishSealRequest{
 		Record: text, PartDigests: partDigests(stored.Published.Parts),

@@ -121,12 +121,12 @@ func (s *sealSource) renew(ctx context.Context, begun bool) {
 
 // membersConfig returns the dependencies of calls to the members of a seal.
 func (c *Client) membersConfig(s *sealSource, w *voucher.Wallet) members.Config {
-	link := c.transport.Link
+	link := c.conn.Transport.Link
 	cfg := members.Config{
-		Env: &c.env, Link: link, Policy: retry.Patient(link.Timeout), Dial: c.transport.DialMember,
+		Env: &c.conn.Env, Link: link, Policy: retry.Patient(link.Timeout), Dial: c.conn.Transport.DialMember,
 		Seal: s, Wallet: w,
 	}
-	if id := c.transport.ID(); id != nil {
+	if id := c.conn.Transport.ID(); id != nil {
 		cfg.Cluster = *id
 	}
 	return cfg

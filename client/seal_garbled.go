@@ -92,7 +92,7 @@ func (s *sealedBrain) onlyGarbles() bool { return s.mode == GarbledAlways }
 func (b *Brain) protocols(keys *ckks.Table, controls []control, quotes bool) []exchange.Protocol {
 	s := b.sealed
 	p := &garbled.Protocol{
-		Env: &b.client.env, Encoder: sealedGuest{brain: b}, Face: s.garbled,
+		Env: &b.client.conn.Env, Encoder: sealedGuest{brain: b}, Face: s.garbled,
 		Shape: s.plans.Face().Forest, Manifest: b.manifest, Analysis: b.analysis(),
 		ResumeOnly: !s.garbles(), Quotes: quotes,
 	}

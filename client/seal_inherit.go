@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
@@ -16,7 +17,7 @@ const inheritedLabel = "cerberus client inherited grant v1"
 // by cluster ID. They serve as a hint, so unreadable files are skipped.
 func (c *Client) quotasElsewhere(cluster, name string) map[string]SealQuotas {
 	found := map[string]SealQuotas{}
-	pins, _ := readTable[sealPin](c.store, sealsLock)
+	pins, _ := connection.ReadTable[sealPin](c.conn.Store, connection.SealsFile)
 	for key := range pins {
 		other, ok := strings.CutSuffix(key, "/"+name)
 		if !ok || other == cluster {

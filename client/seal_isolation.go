@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/planmem"
 )
 
@@ -49,7 +50,7 @@ func (b *Brain) isolate(name string, opts OpenOptions) error {
 // pinGarbled notes that an isolated Brain has relied on the garbled rows of a name.
 func (b *Brain) pinGarbled(name string) {
 	// A store that has pinned the record may be read-only by now, which must not stop a server.
-	_ = updateTable(b.client, sealsLock, func(pins map[string]sealPin) (bool, error) {
+	_ = connection.UpdateTable(b.client.conn, connection.SealsFile, func(pins map[string]sealPin) (bool, error) {
 		key := b.Cluster() + "/" + name
 		pin := pins[key]
 		changed := !pin.Garbled
@@ -65,10 +66,10 @@ func (b *Brain) pinGarbled(name string) {
 // bring about by a release.
 func (b *Brain) refuseWithdrawal(name string) error {
 	c := b.client
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
+	c.conn.PinsMu.Lock()
+	defer c.conn.PinsMu.Unlock()
 
-	pins, err := readTable[sealPin](c.store, sealsLock)
+	pins, err := connection.ReadTable[sealPin](c.conn.Store, connection.SealsFile)
 	if err != nil || !pins[b.Cluster()+"/"+name].Garbled {
 		return err
 	}

@@ -88,7 +88,7 @@ func (info *ListInfo) Optional(i int) bool {
 // OpenList reads the header of the list that a result of [Client.Seal] names. It asks no question,
 // and the context bounds the call only.
 func (c *Client) OpenList(ctx context.Context, s *Seal, opts ListOptions) (_ *List, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	if s.signed == nil || s.signed.Kind != seal.List {
 		return nil, fmt.Errorf("%w: %s is not a sealed list", ErrUsage, base.Clean(s.Name))
 	}
@@ -98,11 +98,11 @@ func (c *Client) OpenList(ctx context.Context, s *Seal, opts ListOptions) (_ *Li
 	if opts.Threshold < 0 || opts.Threshold > 100 {
 		return nil, fmt.Errorf("%w: the threshold is %d, not 1 to 100", ErrUsage, opts.Threshold)
 	}
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
-	text, err := c.download(ctx, s.signed.Subject, list.HeaderBytesMax)
+	text, err := c.conn.Download(ctx, s.signed.Subject, list.HeaderBytesMax)
 	if err != nil {
 		return nil, base.WrapRPC("fetch the header of list "+s.signed.Name, err)
 	}
@@ -110,7 +110,7 @@ func (c *Client) OpenList(ctx context.Context, s *Seal, opts ListOptions) (_ *Li
 	if l.header, err = list.ParseHeader(string(text)); err != nil {
 		return nil, corruptList(s.signed, err)
 	}
-	l.table = c.newListTable(conn.id, s.signed, l.header, opts)
+	l.table = c.newListTable(conn.ID, s.signed, l.header, opts)
 	if opts.Record != nil {
 		l.record = &listRecord{store: opts.Record, seal: s.signed, header: l.header}
 	}

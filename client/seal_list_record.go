@@ -83,7 +83,7 @@ type recordReader interface {
 }
 
 func editionFile(header abi.Digest, name string) string {
-	return path.Join("editions", hexName(header), name)
+	return path.Join("editions", base.HexName(header), name)
 }
 
 func proofsDir(key list.PublicKey) string { return fmt.Sprintf("proofs/%x", key[:]) }
@@ -258,7 +258,7 @@ func (r *listRecord) addProof(t *list.Transcript, outputs []list.Output) error {
 
 // add stores a file under its digest.
 func (r *listRecord) add(dir string, data []byte) error {
-	return r.store.Write(path.Join(dir, hexName(abi.SumDigest(data))), data)
+	return r.store.Write(path.Join(dir, base.HexName(abi.SumDigest(data))), data)
 }
 
 // addScreening stores the answers, after the rows that they rest on.

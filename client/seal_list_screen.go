@@ -119,8 +119,8 @@ func (l *List) newRun(answers []ListAnswer) *screeningRun {
 
 func (l *List) screen(ctx context.Context, answers []ListAnswer) (_ *Screening, err error) {
 	c, r := l.table.client, l.newRun(answers)
-	defer c.closing(ctx, &err)
-	r.result.Time = c.now().UTC().Format(time.RFC3339)
+	defer c.conn.Closing(ctx, &err)
+	r.result.Time = c.conn.Now().UTC().Format(time.RFC3339)
 	if len(r.pending) == 0 {
 		return r.result, nil
 	}
@@ -135,7 +135,7 @@ func (l *List) screen(ctx context.Context, answers []ListAnswer) (_ *Screening, 
 	if source.all == nil {
 		r.fetch(ctx, source)
 	}
-	c.transport.CloseIdle()
+	c.conn.Transport.CloseIdle()
 
 	c.event(ctx, Event{Phase: "search rows"})
 	for _, k := range r.pending {

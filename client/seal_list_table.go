@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/phases"
@@ -21,7 +22,7 @@ import (
 )
 
 const (
-	// listWaitsMax bounds the pauses, each of libraryPause, for a node that loads the table or has
+	// listWaitsMax bounds the pauses, each of base.PollInterval, for a node that loads the table or has
 	// reached its limit of calls for this minute.
 	listWaitsMax = 60
 	// The reasons with which a node refuses to serve a table.
@@ -59,7 +60,7 @@ type listRow struct {
 }
 
 func (c *Client) newListTable(
-	cluster [clusterIDBytes]byte, s *seal.Signed, h *list.Header, opts ListOptions,
+	cluster [connection.ClusterIDBytes]byte, s *seal.Signed, h *list.Header, opts ListOptions,
 ) *listTable {
 	t := &listTable{seal: s, header: h, noDownload: opts.NoDownload, servedTable: servedTable{
 		client: c, cluster: s.Cluster, clusterID: cluster, isList: true, oneNode: opts.OneNode,
@@ -205,7 +206,7 @@ func (t *listTable) patiently(ctx context.Context, call func() error) error {
 			return err
 		}
 		t.client.event(ctx, Event{Phase: phases.WaitForNode, Detail: base.Clean(err.Error())})
-		if !base.Sleep(ctx, libraryPause) {
+		if !base.Sleep(ctx, base.PollInterval) {
 			return err
 		}
 	}

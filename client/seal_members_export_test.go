@@ -100,5 +100,5 @@ func (m MembersProbe) HangUp(ctx context.Context) Cost {
 }
 
 func (c *Client) MemberTransport(node *url.URL, member abi.Address) http.RoundTripper {
-	return c.transport.MemberTransport(node, member)
+	return c.conn.Transport.MemberTransport(node, member)
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/members"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/seal"
@@ -63,7 +64,7 @@ func (h *memberHistory) update(record *seal.Signed) (earlier []abi.Address) {
 	h.several = h.several || len(record.Members) > 1
 
 	// A store that has pinned the record may be read-only by now, which must not stop a question.
-	_ = updateTable(h.client, sealsLock, func(pins map[string]sealPin) (bool, error) {
+	_ = connection.UpdateTable(h.client.conn, connection.SealsFile, func(pins map[string]sealPin) (bool, error) {
 		key := record.Cluster + "/" + h.name
 		pin := pins[key]
 		seen, known := pin.Modules[record.Subject]
@@ -97,10 +98,10 @@ func (h *memberHistory) update(record *seal.Signed) (earlier []abi.Address) {
 func (h *memberHistory) hadSeveral(record *seal.Signed) (bool, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.client.lockMu.Lock()
-	defer h.client.lockMu.Unlock()
+	h.client.conn.PinsMu.Lock()
+	defer h.client.conn.PinsMu.Unlock()
 
-	pins, err := readTable[sealPin](h.client.store, sealsLock)
+	pins, err := connection.ReadTable[sealPin](h.client.conn.Store, connection.SealsFile)
 	if err != nil {
 		return false, err
 	}

@@ -13,4 +13,4 @@ func (c *Client) LimitAnswerMemory(author abi.Address, bytes int64) {
 }
 
 // SetClock replaces the clock by which a reading of the free memory ages.
-func (c *Client) SetClock(now func() time.Time) { c.now = now }
+func (c *Client) SetClock(now func() time.Time) { c.conn.Now = now }

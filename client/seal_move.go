@@ -66,7 +66,7 @@ type MovedSeal struct {
 // is absent, Move grants the rest and names it in [Moved.Absent]; a repetition after its return
 // grants the unused part of its share.
 func (c *Client) Move(ctx context.Context, move Move) (_ *Moved, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	return c.newMover(move).move(ctx)
 }
 
@@ -113,7 +113,7 @@ func (m *mover) checkAccounts(ctx context.Context) error {
 		return fmt.Errorf("%w: a move needs the client's old address and its new one", ErrUsage)
 	}
 
-	if _, err := m.client.connect(ctx, false); err != nil {
+	if _, err := m.client.conn.Connect(ctx, false); err != nil {
 		return err
 	}
 	roles, err := m.client.Roles(ctx)
@@ -176,7 +176,7 @@ func (m *mover) addSeal(ctx context.Context, s *Seal) error {
 		state: state,
 	}
 	switch open := previous.Quotas.Accounts[m.moved.From] > 0 || begun && !state.Done; {
-	case open && seal.Day(m.client.now()).After(s.LastDay):
+	case open && seal.Day(m.client.conn.Now()).After(s.LastDay):
 		m.warnf("%s has expired, so its quota was not moved; if you renew it with `cerberus seal set "+
 			"%[1]q`, repeat the move", s.Name)
 	case open:

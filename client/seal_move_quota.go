@@ -146,7 +146,7 @@ func (s *sealMove) takeQuota(d *sealDraft) {
 
 	s.state = movedQuota{
 		To: s.move.To, Quota: s.state.Quota + quota, Granted: s.state.Granted,
-		ClosedMS: s.client.now().UnixMilli(), Spent: spent,
+		ClosedMS: s.client.conn.Now().UnixMilli(), Spent: spent,
 	}
 }
 
@@ -193,7 +193,7 @@ func (s *sealMove) grant(ctx context.Context, booked map[abi.Address]uint64) err
 // member that has confirmed is replaced by its count there. The answers that were given thus still
 // count towards a copy, while the remainder does not count twice.
 func (s *sealMove) releaseShares(d *sealDraft) error {
-	h, err := s.client.readSecretHistory(d.conn.cluster, d.previous.SecretID)
+	h, err := s.client.readSecretHistory(d.conn.Cluster, d.previous.SecretID)
 	if err != nil || len(h.Granted) == 0 {
 		return err
 	}

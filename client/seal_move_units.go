@@ -29,7 +29,7 @@ const (
 // address. A later booking would find the account empty, and its questions would be free.
 func (m *mover) awaitBookings(ctx context.Context) error {
 	c := m.client
-	deadline := c.now().Add(m.recoveryTimeout)
+	deadline := c.conn.Now().Add(m.recoveryTimeout)
 	for _, s := range m.open {
 		if end := time.UnixMilli(s.state.ClosedMS).Add(m.bookingTimeout); end.After(deadline) {
 			deadline = end
@@ -44,7 +44,7 @@ func (m *mover) awaitBookings(ctx context.Context) error {
 		if unbooked == 0 {
 			return nil
 		}
-		if !c.now().Before(deadline) {
+		if !c.conn.Now().Before(deadline) {
 			m.warnf("%d questions of %s have no paid receipt; `cerberus seal reconcile NAME` shows them",
 				unbooked, m.moved.From)
 			return nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/order"
 )
@@ -16,15 +17,15 @@ import (
 func (c *Client) SealNames(ctx context.Context) (map[abi.Digest]string, error) {
 	names := map[abi.Digest]string{}
 	add := func(author abi.Address, name string) { names[order.SealSubject(author, name)] = name }
-	conn, err := c.connect(ctx, false)
-	if err != nil || conn.status.GetLevel() < level.Seals {
+	conn, err := c.conn.Connect(ctx, false)
+	if err != nil || conn.Status.GetLevel() < level.Seals {
 		return names, err
 	}
 	seals, errSeals := c.Seals(ctx)
 	for _, s := range seals {
 		add(s.Author, s.Name)
 	}
-	pins, errPins := readTable[sealPin](c.store, sealsLock)
+	pins, errPins := connection.ReadTable[sealPin](c.conn.Store, connection.SealsFile)
 	for key, pin := range pins {
 		_, name, _ := strings.Cut(key, "/")
 		for author := range pin.Newest {

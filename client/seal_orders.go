@@ -64,7 +64,7 @@ func (c *Client) readOrders(cluster string) (*orderBook, error) {
 func (c *Client) updateOrders(ctx context.Context, b *orderBook) error {
 	req := &cerberusv1.ListReceiptsRequest{FromMs: b.ReadMS}
 	_, err := c.BookedReceipts(ctx, req, func(r *cerberusv1.Receipt) error {
-		b.ReadMS = max(b.ReadMS, min(r.GetEndedMs(), c.now().UnixMilli()))
+		b.ReadMS = max(b.ReadMS, min(r.GetEndedMs(), c.conn.Now().UnixMilli()))
 		_, id, found := strings.Cut(r.GetNote(), orderSeparator)
 		if found && r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_ISSUE &&
 			len(r.GetPayee()) == abi.AddressBytes && !b.Orders[id].Done {

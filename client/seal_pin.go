@@ -6,12 +6,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
-
-// sealsLock is the file with the pins of seals, by the cluster's id and the seal's name, joined by
-// "/".
-const sealsLock = "seals.lock"
 
 // sealPin is the client's record of a name.
 type sealPin struct {
@@ -37,7 +34,7 @@ type seenSeal struct {
 // pinSeal compares a verified record with the earlier ones of its name, and remembers it.
 func (c *Client) pinSeal(s *seal.Signed, opts SealOptions) error {
 	key, seen := s.Cluster+"/"+s.Name, seenSeal{Serial: s.Serial, Record: s.Digest()}
-	return updateTable(c, sealsLock, func(pins map[string]sealPin) (bool, error) {
+	return connection.UpdateTable(c.conn, connection.SealsFile, func(pins map[string]sealPin) (bool, error) {
 		pin := pins[key]
 		if err := pin.allows(s, opts); err != nil {
 			return false, err
@@ -59,11 +56,11 @@ func (c *Client) pinSeal(s *seal.Signed, opts SealOptions) error {
 // otherwise deny the seal, and answer in its place without the author's signature. With acceptNew
 // it releases the name instead, and keeps the serials. The client must be connected.
 func (c *Client) refuseUnsealed(name string, acceptNew bool) error {
-	return updateTable(c, sealsLock, func(pins map[string]sealPin) (bool, error) {
+	return connection.UpdateTable(c.conn, connection.SealsFile, func(pins map[string]sealPin) (bool, error) {
 		if len(pins) == 0 {
 			return false, nil
 		}
-		key := hex.EncodeToString(c.transport.ID()[:]) + "/" + name
+		key := hex.EncodeToString(c.conn.Transport.ID()[:]) + "/" + name
 		pin := pins[key]
 		switch {
 		case pin.Author.IsZero():
@@ -101,10 +98,10 @@ func (p sealPin) allows(s *seal.Signed, opts SealOptions) error {
 // SealAuthors returns the pinned authors of seals, by the cluster's id and the seal's name, joined
 // by "/".
 func (c *Client) SealAuthors() (map[string]abi.Address, error) {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
+	c.conn.PinsMu.Lock()
+	defer c.conn.PinsMu.Unlock()
 
-	pins, err := readTable[sealPin](c.store, sealsLock)
+	pins, err := connection.ReadTable[sealPin](c.conn.Store, connection.SealsFile)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -51,7 +52,7 @@ type ProofJob struct {
 func (c *Client) Prove(
 	ctx context.Context, request []byte, opts ProveOptions,
 ) (_ []byte, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	r, err := certificate.ParseRequest(request)
 	if err != nil {
 		return nil, certificateError(err)
@@ -73,30 +74,30 @@ func (c *Client) Prove(
 	if err != nil {
 		return nil, err
 	}
-	file, err := prover.Prove(ctx, c.identity, c.counting(ctx, "make proofs"))
+	file, err := prover.Prove(ctx, c.conn.Identity, c.conn.Counting(ctx, "make proofs"))
 	if errors.Is(err, certificate.ErrKey) {
 		return nil, errors.Join(fmt.Errorf("%w: %w, so there is no certificate; it may probe the model, "+
 			"and further requests of %s are refused", ErrVerification, err, r.Requester),
-			c.store.Write(path.Join(dir, refusedFile), []byte(job.Request.String())))
+			c.conn.Store.Write(path.Join(dir, refusedFile), []byte(job.Request.String())))
 	} else if err != nil {
 		return nil, err
 	}
 	if _, err := c.certifiedRows(dir, job.Request); err != nil { // A concurrent call may have failed.
 		return nil, err
 	}
-	return file, c.store.Write(fmt.Sprintf("%s/%x-%d", dir, job.Request[:], len(r.Rows)), nil)
+	return file, c.conn.Store.Write(fmt.Sprintf("%s/%x-%d", dir, job.Request[:], len(r.Rows)), nil)
 }
 
 // certifiedRows returns the rows of all but one of the requests in a requester's directory.
 func (c *Client) certifiedRows(dir string, except abi.Digest) (total int, _ error) {
-	files, err := c.store.List(dir)
+	files, err := c.conn.Store.List(dir)
 	for _, file := range files {
 		id, count, _ := strings.Cut(path.Base(file), "-")
 		if id == refusedFile {
 			return 0, fmt.Errorf("%w: an earlier request of this requester had a dishonest key; to trust "+
 				"it again, delete %s in your --home", ErrRefused, file)
 		}
-		if rows, _ := strconv.Atoi(count); id != hexName(except) {
+		if rows, _ := strconv.Atoi(count); id != base.HexName(except) {
 			total += rows
 		}
 	}
@@ -167,15 +168,15 @@ func (c *Client) publishedFiles(
 			"if it is an earlier version, pass your own copy with --module", ErrUsage, job.Module)
 	}
 
-	if model, err = c.store.Read(modelFile); err != nil {
+	if model, err = c.conn.Store.Read(modelFile); err != nil {
 		return nil, nil, err
 	}
 
-	module, err = c.store.Read(archivePath(job.Module) + ".wasm")
+	module, err = c.conn.Store.Read(archivePath(job.Module) + ".wasm")
 	if err == nil && abi.SumDigest(module).Equal(job.Module) {
 		return module, model, nil
 	}
-	if module, err = c.cached(ctx, job.Module, abi.ModuleBytesMax); err != nil {
+	if module, err = c.conn.Cached(ctx, job.Module, abi.ModuleBytesMax); err != nil {
 		err = fmt.Errorf("%w; to work without a node, pass your copy of the module with --module", err)
 	}
 	return module, model, err

@@ -75,7 +75,7 @@ type SealTerms struct {
 func (c *Client) PublishList(
 	ctx context.Context, file io.ReaderAt, size int64, key []byte, terms SealTerms,
 ) (_ *SealStatus, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	edition, err := list.OpenFile(file, size)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
@@ -107,7 +107,7 @@ func (c *Client) sealedHeader(ctx context.Context, s *seal.Signed) *list.Header 
 	if s == nil || s.Kind != seal.List {
 		return nil
 	}
-	text, err := c.download(ctx, s.Subject, list.HeaderBytesMax)
+	text, err := c.conn.Download(ctx, s.Subject, list.HeaderBytesMax)
 	if err != nil {
 		return nil
 	}
@@ -130,13 +130,13 @@ func (c *Client) uploadList(ctx context.Context, edition *list.File) error {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrUsage, err)
 		}
-		progress := func(done, _ int64) { c.transfer(ctx, "upload list")(before+done, total) }
-		if _, err := c.upload(ctx, kind, b.Digest, data, nil, progress); err != nil {
+		progress := func(done, _ int64) { c.conn.Progress(ctx, "upload list")(before+done, total) }
+		if _, err := c.conn.Upload(ctx, kind, b.Digest, data, nil, progress); err != nil {
 			return base.WrapRPC("upload the "+b.What+" of the list", err)
 		}
 		before += b.Bytes
 	}
-	_, err := c.upload(ctx, kind, h.Digest(), []byte(h.Text()), nil, nil)
+	_, err := c.conn.Upload(ctx, kind, h.Digest(), []byte(h.Text()), nil, nil)
 	return base.WrapRPC("upload the header of the list", err)
 }
 
@@ -146,7 +146,7 @@ func (c *Client) uploadList(ctx context.Context, edition *list.File) error {
 func (c *Client) PublishSealedBrain(
 	ctx context.Context, module, model []byte, terms SealTerms,
 ) (_ *SealStatus, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	f, err := face.Read(module)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
@@ -163,13 +163,13 @@ func (c *Client) PublishSealedBrain(
 	if err != nil {
 		return nil, err
 	}
-	if err := checkSealedLevel(manifest, int(d.conn.status.GetLevel())); err != nil {
+	if err := checkSealedLevel(manifest, int(d.conn.Status.GetLevel())); err != nil {
 		return nil, err
 	}
 	d.module = module
 	return d.publish(ctx, subject, model, terms, func() error {
-		_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, subject.Digest, module, nil,
-			c.transfer(ctx, "upload module"))
+		_, err := c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, subject.Digest, module, nil,
+			c.conn.Progress(ctx, "upload module"))
 		return base.WrapRPC("upload the module", err)
 	})
 }
@@ -197,7 +197,7 @@ func checkSealedLevel(m *abi.Manifest, has int) error {
 func (c *Client) SetSeal(
 	ctx context.Context, name string, terms SealTerms,
 ) (_ *SealStatus, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	d, secret, err := c.draftRenewal(ctx, name)
 	if err != nil {
 		return nil, err
@@ -241,11 +241,11 @@ func (c *Client) draftRenewal(ctx context.Context, name string) (*sealDraft, []b
 		return nil, nil, noSealError(name)
 	case d.lost != nil:
 		return nil, nil, d.lostQuotasError()
-	case d.current.Cluster != d.conn.cluster && d.previous == nil:
+	case d.current.Cluster != d.conn.Cluster && d.previous == nil:
 		return nil, nil, fmt.Errorf("%w: seal %s was restored from another cluster, without its files: %s",
 			ErrUsage, name, republishAdvice(name))
 	}
-	secret, err := c.store.Read(d.stored.path + ".secret")
+	secret, err := c.conn.Store.Read(d.stored.path + ".secret")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, err
 	}
@@ -265,8 +265,8 @@ func (c *Client) draftRenewal(ctx context.Context, name string) (*sealDraft, []b
 // without quotas. It returns the members that have not confirmed such a record.
 func (c *Client) RemoveSeal(ctx context.Context, name string,
 ) (unconfirmed []abi.Address, err error) {
-	defer c.closing(ctx, &err)
-	conn, err := c.connect(ctx, false)
+	defer c.conn.Closing(ctx, &err)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -277,25 +277,25 @@ func (c *Client) RemoveSeal(ctx context.Context, name string,
 
 	// Closing the seal drops the quotas that name its customers. A failure must not prevent the
 	// removal, but the store then keeps the secret, which may be the only copy.
-	stored, archiveErr := c.readAuthored(conn.cluster, s.Name)
+	stored, archiveErr := c.readAuthored(conn.Cluster, s.Name)
 	if archiveErr == nil {
 		archiveErr = c.archiveRetired(ctx, s.Name, stored)
 	}
 
 	unconfirmed = c.closeSeal(ctx, s)
-	if _, err := c.seals.RemoveSeal(ctx, &cerberusv1.RemoveSealRequest{Name: s.Name}); err != nil {
+	if _, err := c.conn.Seals.RemoveSeal(ctx, &cerberusv1.RemoveSealRequest{Name: s.Name}); err != nil {
 		return nil, base.WrapRPC("remove seal", err)
 	}
 	if archiveErr != nil {
 		return unconfirmed, fmt.Errorf("the seal %s is removed, but: %w", s.Name, archiveErr)
 	}
 
-	stored, err = c.readAuthored(conn.cluster, s.Name)
+	stored, err = c.readAuthored(conn.Cluster, s.Name)
 	if err != nil || stored.Published == nil {
 		return unconfirmed, err
 	}
 	stored.Published, stored.Pending = nil, nil
-	return unconfirmed, errors.Join(c.writeAuthored(stored), c.store.Remove(stored.path+".secret"),
+	return unconfirmed, errors.Join(c.writeAuthored(stored), c.conn.Store.Remove(stored.path+".secret"),
 		c.refuseUnsealed(s.Name, true))
 }
 
@@ -320,9 +320,9 @@ func (c *Client) closeSeal(ctx context.Context, s *Seal) []abi.Address {
 func (c *Client) sendSeal(ctx context.Context, req *cerberusv1.PublishSealRequest) (*Seal, error) {
 	for {
 		c.event(ctx, Event{Phase: "publish the seal"})
-		resp, err := c.seals.PublishSeal(ctx, req)
+		resp, err := c.conn.Seals.PublishSeal(ctx, req)
 		err = base.WrapRPC("publish seal", err)
-		if base.RefusedFor(err, "library_loading") && base.Sleep(ctx, libraryPause) {
+		if base.RefusedFor(err, "library_loading") && base.Sleep(ctx, base.PollInterval) {
 			continue
 		}
 		if err != nil {

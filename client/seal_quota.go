@@ -36,7 +36,7 @@ func (c *Client) Quota(ctx context.Context, s *Seal) *Quota {
 		return &Quota{Unlimited: true}
 	}
 	var mu sync.Mutex
-	quota, silent := new(Quota), transport.SilentNodes(&c.env)
+	quota, silent := new(Quota), transport.SilentNodes(&c.conn.Env)
 	inParallel(s.Members, func(_ int, member abi.Address) {
 		timeout := quotaTimeout
 		if _, found := silent[member.String()]; found {
@@ -58,7 +58,7 @@ func (c *Client) Quota(ctx context.Context, s *Seal) *Quota {
 }
 
 func (c *Client) quotaAt(ctx context.Context, s *seal.Signed, member abi.Address) (uint64, error) {
-	conn, err := c.transport.DialMember(ctx, member)
+	conn, err := c.conn.Transport.DialMember(ctx, member)
 	if err != nil {
 		return 0, err
 	}

@@ -67,7 +67,7 @@ func (d *sealDraft) recoverHistory(reports []SealUsage) error {
 // names that keep its version, before the next record overwrites it.
 func (d *sealDraft) recoverKept(ctx context.Context) error {
 	c, old := d.client, d.stored.Published
-	secret, err := c.store.Read(d.stored.path + ".secret")
+	secret, err := c.conn.Store.Read(d.stored.path + ".secret")
 	if old == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -79,7 +79,7 @@ func (d *sealDraft) recoverKept(ctx context.Context) error {
 		}
 		p := *old
 		p.Serial, p.VersionOf, stored.Published = 0, d.record.Name, &p
-		if err := c.store.Write(stored.path+".secret", secret); err != nil {
+		if err := c.conn.Store.Write(stored.path+".secret", secret); err != nil {
 			return err
 		}
 		return c.writeAuthored(stored)

@@ -68,7 +68,7 @@ func (c *Client) KeptSeals(ctx context.Context, name string) (kept KeptSeals, _ 
 // expired ones from a release without automatic renewal.
 func (c *Client) DueSeals(ctx context.Context) (due []*Seal, _ error) {
 	err := c.eachOwnSeal(ctx, func(s *Seal, stored *authored) error {
-		p, left := stored.Published, s.LastDay.Sub(seal.Day(c.now()))
+		p, left := stored.Published, s.LastDay.Sub(seal.Day(c.conn.Now()))
 		if p != nil && s.period() == defaultSealValid && left < renewalLead &&
 			(left >= 0 || p.Renewable) {
 			due = append(due, s)
@@ -82,7 +82,7 @@ func (s *Seal) period() time.Duration { return s.LastDay.Sub(s.Date) }
 
 // eachOwnSeal calls fn for the cluster's seals of this author, until fn returns an error.
 func (c *Client) eachOwnSeal(ctx context.Context, fn func(*Seal, *authored) error) error {
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (c *Client) eachOwnSeal(ctx context.Context, fn func(*Seal, *authored) erro
 		if s.Author != c.Address() {
 			continue
 		}
-		stored, err := c.readAuthored(conn.cluster, s.Name)
+		stored, err := c.readAuthored(conn.Cluster, s.Name)
 		if err == nil {
 			err = fn(s, stored)
 		}
@@ -116,7 +116,7 @@ func (l *List) Seal() *Seal { return l.seal }
 // ExpiresSoon reports whether a seal is in its last week, or in the last quarter of a short period.
 // If so, it first checks that the cluster has no renewal of it.
 func (c *Client) ExpiresSoon(ctx context.Context, s *Seal) bool {
-	if !s.signed.ExpiresSoon(c.now()) {
+	if !s.signed.ExpiresSoon(c.conn.Now()) {
 		return false
 	}
 	newest, err := c.findSeal(ctx, s.Name)

@@ -40,7 +40,7 @@ func (c *Client) SealUsage(ctx context.Context, s *Seal) []SealUsage {
 
 func (c *Client) sealUsage(ctx context.Context, s *seal.Signed) []SealUsage {
 	list := make([]SealUsage, len(s.Members))
-	_, err := c.connect(ctx, false)
+	_, err := c.conn.Connect(ctx, false)
 	inParallel(s.Members, func(i int, member abi.Address) {
 		if list[i] = (SealUsage{Member: member, Err: err}); err == nil {
 			list[i].Err = c.readUsage(ctx, s, &list[i])
@@ -84,7 +84,7 @@ func (c *Client) readUsage(ctx context.Context, s *seal.Signed, u *SealUsage) er
 func (c *Client) callConfirm(
 	ctx context.Context, s *seal.Signed, member abi.Address, reportOnly bool,
 ) (*cerberusv1.ConfirmSealResponse, error) {
-	conn, err := c.transport.DialMember(ctx, member)
+	conn, err := c.conn.Transport.DialMember(ctx, member)
 	if err != nil {
 		return nil, err
 	}

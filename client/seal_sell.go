@@ -51,7 +51,7 @@ type Sold struct {
 // the store records the order together with each quota that includes it. The units come last, and
 // their receipt names the order, so that it proves a complete sale even to a restored store.
 func (c *Client) Sell(ctx context.Context, sale Sale) (_ *Sold, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	status, err := c.SealStatus(ctx, sale.Seal)
 	if err != nil {
 		return nil, err

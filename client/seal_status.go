@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
@@ -88,8 +89,8 @@ type MemberReport struct {
 // the signature but pins nothing. It also asks each member for its confirmation and its counts if
 // the caller is the author, and otherwise for the caller's quota.
 func (c *Client) SealStatus(ctx context.Context, ref string) (_ *SealStatus, err error) {
-	defer c.closing(ctx, &err)
-	conn, err := c.connect(ctx, false)
+	defer c.conn.Closing(ctx, &err)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +98,7 @@ func (c *Client) SealStatus(ctx context.Context, ref string) (_ *SealStatus, err
 	if err != nil {
 		return nil, err
 	}
-	stored, err := c.readAuthored(conn.cluster, s.Name)
+	stored, err := c.readAuthored(conn.Cluster, s.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -105,10 +106,10 @@ func (c *Client) SealStatus(ctx context.Context, ref string) (_ *SealStatus, err
 }
 
 func (c *Client) sealStatus(
-	ctx context.Context, conn *connection, s *Seal, stored *authored,
+	ctx context.Context, conn *connection.Contact, s *Seal, stored *authored,
 ) *SealStatus {
 	status := &SealStatus{Seal: s}
-	if err := s.signed.Check(conn.cluster, s.Name, c.now()); err != nil {
+	if err := s.signed.Check(conn.Cluster, s.Name, c.conn.Now()); err != nil {
 		status.Problem = err.Error()
 	}
 	if h := c.sealedHeader(ctx, s.signed); h != nil {
@@ -124,7 +125,7 @@ func (c *Client) sealStatus(
 		status.Totals = p.totals()
 		status.Moving = p.incompleteMoves()
 		if p.Quotas.Total() == 0 {
-			status.QuotasElsewhere = c.quotasElsewhere(conn.cluster, s.Name)
+			status.QuotasElsewhere = c.quotasElsewhere(conn.Cluster, s.Name)
 		}
 	}
 	if s.Author != c.Address() {

@@ -106,7 +106,7 @@ func (c *Client) sealPath(cluster, what string, id []byte) string {
 // readSealFile decodes a file into v, whose field format it then checks. A missing file leaves v
 // unchanged.
 func (c *Client) readSealFile(path string, v any, format *int) error {
-	data, err := c.store.Read(path)
+	data, err := c.conn.Store.Read(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
@@ -130,7 +130,7 @@ func (c *Client) writeSealFile(path string, v any) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	return c.store.Write(path, append(data, '\n'))
+	return c.conn.Store.Write(path, append(data, '\n'))
 }
 
 func (c *Client) writeAuthored(a *authored) error { return c.writeSealFile(a.path+".json", a) }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/seal"
@@ -18,7 +19,7 @@ import (
 
 func (s *Seal) Signed() *seal.Signed { return s.signed }
 
-func (c *Client) SigningKey() *identity.Key { return c.identity }
+func (c *Client) SigningKey() *identity.Key { return c.conn.Identity }
 
 func (c *Client) SendSeal(ctx context.Context, req *cerberusv1.PublishSealRequest) error {
 	_, err := c.sendSeal(ctx, req)
@@ -113,15 +114,15 @@ func FuzzSealStore(f *testing.F) {
 		Members: []abi.Address{{6}},
 	}}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		c := &Client{store: NewMemStore()}
-		if err := c.store.Write(sealsLock, data); err != nil {
+		c := pinner()
+		if err := c.conn.Store.Write(connection.SealsFile, data); err != nil {
 			t.Fatal(err)
 		}
-		if a := new(authored); c.readSealFile(sealsLock, a, &a.Format) == nil && a.Published != nil &&
+		if a := new(authored); c.readSealFile(connection.SealsFile, a, &a.Format) == nil && a.Published != nil &&
 			len(a.Published.members()) != len(a.Published.Recipients) {
 			t.Error("a recipient has no member")
 		}
-		if h := new(secretHistory); c.readSealFile(sealsLock, h, &h.Format) == nil &&
+		if h := new(secretHistory); c.readSealFile(connection.SealsFile, h, &h.Format) == nil &&
 			h.grant(&record.Record, seal.Quotas{Anybody: 1}, 13, false) == nil && !h.AllowCopy &&
 			h.Granted[record.Members[0]].Anybody == 0 {
 			t.Error("a share was not recorded")

@@ -82,7 +82,7 @@ func (b *Brain) ckksConfig(rows int, controls []control) ckks.Config {
 	_, onDisk := c.config.Store.(*DirStore)
 
 	return ckks.Config{
-		Env: &c.env, Keyring: c.keyring, Blobs: c.blobs, FreeMemory: c.freeMemory,
+		Env: &c.conn.Env, Keyring: c.keyring, Blobs: c.conn.Blobs, FreeMemory: c.freeMemory,
 		Brain: sealedGuest{b, controls}, Name: b.name, Module: &b.sealed.plans, Digest: b.module,
 		Analysis: b.analysis(), KeyName: b.keyName, KeepKeys: c.keepKeys,
 		// A job brings its identity along, and may get a new directory for each run.

@@ -5,6 +5,7 @@ import (
 	"path"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 )
 
 // An UnansweredRequest is a result of [CommittedModel.Challenge] for which this store has not
@@ -18,7 +19,7 @@ type UnansweredRequest struct {
 // Unanswered returns this store's unanswered requests to the model's author. Certificates
 // for later requests do not remove them, or the author could answer only the harmless ones.
 func (m *CommittedModel) Unanswered() ([]UnansweredRequest, error) {
-	files, err := m.brain.client.store.List(m.unansweredFolder())
+	files, err := m.brain.client.conn.Store.List(m.unansweredFolder())
 	if err != nil {
 		return nil, err
 	}
@@ -40,5 +41,5 @@ func (m *CommittedModel) unansweredFolder() string {
 }
 
 func (m *CommittedModel) unansweredFile(request abi.Digest) string {
-	return path.Join(m.unansweredFolder(), hexName(request))
+	return path.Join(m.unansweredFolder(), base.HexName(request))
 }

@@ -16,7 +16,7 @@ import (
 // quotas and price, so that it stays available when the first name gets a new one. Both names count
 // against the same quotas. It needs the store with which the seal was last published.
 func (c *Client) CopySeal(ctx context.Context, name, newName string) (_ *SealStatus, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	from, secret, err := c.draftRenewal(ctx, name)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (c *Client) sealedModule(ctx context.Context, s *Seal) ([]byte, *abi.Manife
 	if s.Kind != SealBrain {
 		return nil, nil
 	}
-	module, err := c.cached(ctx, s.Subject, abi.ModuleBytesMax)
+	module, err := c.conn.Cached(ctx, s.Subject, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, nil
 	}

@@ -27,8 +27,8 @@ const (
 //
 // The caller must call stop, which ends the learning of voters, before it closes the client.
 func (c *Client) KeepAvailable(onStoreError func(error)) (stop func()) {
-	c.overlay.enable(onStoreError)
-	c.transport.WatchNodes()
+	c.conn.EnableOverlay(onStoreError)
+	c.conn.Transport.WatchNodes()
 
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -59,4 +59,4 @@ func (c *Client) updateVoters(ctx context.Context) time.Duration {
 
 // RetryTimeout returns [Config.RetryTimeout] with its default applied. Unless it is positive, calls
 // do not wait for the end of an outage.
-func (c *Client) RetryTimeout() time.Duration { return c.transport.Link.Timeout }
+func (c *Client) RetryTimeout() time.Duration { return c.conn.Transport.Link.Timeout }

@@ -34,8 +34,8 @@ type Session struct {
 // NewSession returns a session, which the caller must close. It contacts no node.
 func (b *Brain) NewSession() *Session {
 	c := b.client
-	s := &Session{brain: b, pool: newWarmPool(), exchange: exchange.NewSession(c.now)}
-	s.roster = members.NewRoster(&c.env, c.transport.DialMember, &c.transport.Link.Losses)
+	s := &Session{brain: b, pool: newWarmPool(), exchange: exchange.NewSession(c.conn.Now)}
+	s.roster = members.NewRoster(&c.conn.Env, c.conn.Transport.DialMember, &c.conn.Transport.Link.Losses)
 	s.pool.isolated = true
 	if b.sealed != nil {
 		s.keys = ckks.NewTable(b.ckksConfig(ckks.KeyScoresMax, nil))
@@ -75,7 +75,7 @@ func (s *Session) BlockMin() int {
 // A Brain with garbled rows may never need keys, so its first ones wait for a stream that does.
 func (s *Session) Prepare(ctx context.Context) (err error) {
 	b := s.brain
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	s.preparing.Lock()
 	defer s.preparing.Unlock()
 	if b.language != nil {
@@ -125,7 +125,7 @@ func (s *Session) preparePlans(ctx context.Context) error {
 
 		k, err := b.keysFor(ctx, d.plan)
 		if err == nil {
-			_, err = b.uploadAll(ctx, b.client.blobs, k, nil, new(Bytes))
+			_, err = b.uploadAll(ctx, b.client.conn.Blobs, k, nil, new(Bytes))
 		}
 		if err != nil {
 			return err
@@ -148,7 +148,7 @@ func (s *Session) Members() int {
 // at most a few seconds. The quota is nil if no member has stated one, and for a public Brain.
 func (s *Session) Check(ctx context.Context) (_ *Quota, err error) {
 	b := s.brain
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	if b.sealed == nil {
 		return nil, nil //nolint:nilnil // A public Brain has no quota.
 	}

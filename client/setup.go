@@ -67,19 +67,19 @@ func (c *Client) RemoveSetup(d abi.Digest) error {
 	if !trusted {
 		return fmt.Errorf("%w: setup %s is not trusted: see `cerberus setup list`", ErrUsage, d)
 	}
-	files, err := c.store.List(setupFolder)
+	files, err := c.conn.Store.List(setupFolder)
 	for _, f := range files {
 		if strings.HasPrefix(f, setupName(d, ".")) && strings.HasSuffix(f, ownSuffix) {
-			err = errors.Join(err, c.store.Remove(f))
+			err = errors.Join(err, c.conn.Store.Remove(f))
 		}
 	}
-	return errors.Join(err, c.store.Remove(setupName(d, pinSuffix)),
-		c.store.Remove(setupName(d, setupSuffix)))
+	return errors.Join(err, c.conn.Store.Remove(setupName(d, pinSuffix)),
+		c.conn.Store.Remove(setupName(d, setupSuffix)))
 }
 
 // Setups lists the setups that are trusted, ordered by digest.
 func (c *Client) Setups() ([]Setup, error) {
-	files, err := c.store.List(setupFolder)
+	files, err := c.conn.Store.List(setupFolder)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (c *Client) Setups() ([]Setup, error) {
 
 // SetupKey returns the verifying key of a trusted setup, for distribution.
 func (c *Client) SetupKey(d abi.Digest) ([]byte, error) {
-	raw, err := c.store.Read(setupName(d, setupSuffix))
+	raw, err := c.conn.Store.Read(setupName(d, setupSuffix))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: the verifying key of setup %s is not in the store", ErrMissing, d)
 	}
@@ -117,7 +117,7 @@ func (c *Client) SetupKey(d abi.Digest) ([]byte, error) {
 
 // TrustsSetup reports whether a setup is trusted.
 func (c *Client) TrustsSetup(d abi.Digest) (bool, error) {
-	_, err := c.store.Read(setupName(d, pinSuffix))
+	_, err := c.conn.Store.Read(setupName(d, pinSuffix))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -171,7 +171,7 @@ func allowed(v opening.Verifier, development bool) error {
 // if the setup is trusted.
 func (c *Client) findSetup(d abi.Digest, sources []Source) (opening.Verifier, error) {
 	own := func(abi.Digest, int64) ([]byte, error) {
-		return c.store.Read(setupName(d, setupSuffix))
+		return c.conn.Store.Read(setupName(d, setupSuffix))
 	}
 	for i, s := range append([]Source{own}, sources...) {
 		key, err := s(d, SetupBytesMax)
@@ -195,15 +195,15 @@ func (c *Client) findSetup(d abi.Digest, sources []Source) (opening.Verifier, er
 }
 
 func (c *Client) pinTrust(d abi.Digest) error {
-	return c.store.Write(setupName(d, pinSuffix), []byte(d.String()+"\n"))
+	return c.conn.Store.Write(setupName(d, pinSuffix), []byte(d.String()+"\n"))
 }
 
 func (c *Client) keepSetup(d abi.Digest, key []byte) error {
-	return c.store.Write(setupName(d, setupSuffix), key)
+	return c.conn.Store.Write(setupName(d, setupSuffix), key)
 }
 
 func setupName(d abi.Digest, suffix string) string {
-	return setupFolder + "/" + hexName(d) + suffix
+	return setupFolder + "/" + base.HexName(d) + suffix
 }
 
 // readSetup parses a complete verifying key.

@@ -15,7 +15,7 @@ import (
 // verifying key, and must not come from a node. `cerberus dev` calls this for the node that it
 // runs.
 func (c *Client) TrustOwnSetup(ctx context.Context, key []byte) (err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	setup, err := ReadSetup(key)
 	if err != nil {
 		return err
@@ -23,20 +23,20 @@ func (c *Client) TrustOwnSetup(ctx context.Context, key []byte) (err error) {
 	if setup.Kind != string(opening.SetupDevelopment) {
 		return fmt.Errorf("%w: %s is not a development setup", ErrUsage, setup.Digest)
 	}
-	conn, err := c.connect(ctx, false)
+	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
 	if _, err := c.TrustSetup(key); err != nil {
 		return err
 	}
-	return c.store.Write(ownSetupName(hex.EncodeToString(conn.id[:]), setup.Digest), nil)
+	return c.conn.Store.Write(ownSetupName(hex.EncodeToString(conn.ID[:]), setup.Digest), nil)
 }
 
 // ownsSetup reports whether [Client.TrustOwnSetup] holds for a setup and a cluster, whose id is in
 // hex. A store that cannot be read permits nothing.
 func (c *Client) ownsSetup(cluster string, d abi.Digest) bool {
-	if _, err := c.store.Read(ownSetupName(cluster, d)); err != nil {
+	if _, err := c.conn.Store.Read(ownSetupName(cluster, d)); err != nil {
 		return false
 	}
 	trusted, err := c.TrustsSetup(d)

@@ -135,7 +135,7 @@ func TestBrokenKeysAreNoSetups(t *testing.T) {
 	if _, err := c.TrustSetup(key); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.store.Write(setupName(digest, setupSuffix), flipped); err != nil {
+	if err := c.conn.Store.Write(setupName(digest, setupSuffix), flipped); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.trustedSetup(digest, nil, c.development); !errors.Is(err, ErrMissing) {

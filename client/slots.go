@@ -11,7 +11,7 @@ import (
 
 // Slots lists the slots that are in use, or licensed but empty.
 func (c *Client) Slots(ctx context.Context) (brains, empty []*cerberusv1.Brain, err error) {
-	resp, err := c.brains.ListBrains(ctx, &cerberusv1.ListBrainsRequest{})
+	resp, err := c.conn.Brains.ListBrains(ctx, &cerberusv1.ListBrainsRequest{})
 	if err != nil {
 		return nil, nil, base.WrapRPC("list Brains", err)
 	}
@@ -26,7 +26,7 @@ func (c *Client) ReclaimBrain(ctx context.Context, id abi.BrainID) (time.Time, e
 	if err != nil {
 		return time.Time{}, err
 	}
-	resp, err := c.history.ReclaimBrain(ctx, &cerberusv1.ReclaimBrainRequest{
+	resp, err := c.conn.History.ReclaimBrain(ctx, &cerberusv1.ReclaimBrainRequest{
 		Brain: uint32(id), Checkpoint: now.Text(), Signatures: now.Signatures,
 	})
 	if resp.GetNoticeEndsMs() == 0 {

@@ -7,9 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -34,7 +35,7 @@ func DirSource(dir string) Source {
 			return nil, fmt.Errorf("look for %s: %w", d.Short(), err)
 		}
 		for _, e := range entries[:min(len(entries), sourceFilesMax)] {
-			if e.Name() != hexName(d) && !isArtefact(e.Name()) {
+			if e.Name() != base.HexName(d) && !isArtefact(e.Name()) {
 				continue
 			}
 			data, err := readArtefact(filepath.Join(dir, e.Name()), limit)
@@ -77,12 +78,9 @@ func readArtefact(path string, limit int64) (_ []byte, err error) {
 	return data, nil
 }
 
-// hexName is the name of the file that holds the blob of that digest.
-func hexName(d abi.Digest) string { return strings.TrimPrefix(d.String(), "sha256:") }
-
 // held finds a blob in the client's own store.
 func (c *Client) held(d abi.Digest, limit int64) ([]byte, error) {
-	data, err := c.store.Read(cacheName(d))
+	data, err := c.conn.Store.Read(connection.CacheName(d))
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/startup"
 )
@@ -13,16 +14,16 @@ import (
 // Brain would then answer without a proof, so it has to wait for the complete status.
 func (c *Client) connectToOpen(
 	ctx context.Context, name string, acceptNew bool,
-) (*connection, error) {
-	conn, err := c.connect(ctx, acceptNew)
-	if err != nil || startup.PassOf(ctx) == "" || !startup.MayBeIncomplete(conn.status) {
+) (*connection.Contact, error) {
+	conn, err := c.conn.Connect(ctx, acceptNew)
+	if err != nil || startup.PassOf(ctx) == "" || !startup.MayBeIncomplete(conn.Status) {
 		return conn, err
 	}
 	if _, err := c.findSeal(ctx, name); err == nil {
 		return conn, nil
 	}
 
-	reason := conn.status.GetHealth().GetNotReadyReason()
+	reason := conn.Status.GetHealth().GetNotReadyReason()
 	c.event(ctx, Event{Phase: phases.WaitForNode, Detail: base.Clean(reason)})
-	return c.connect(startup.WithoutPass(ctx), acceptNew)
+	return c.conn.Connect(startup.WithoutPass(ctx), acceptNew)
 }

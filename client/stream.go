@@ -137,7 +137,7 @@ type RowAnswer struct {
 // whichever rows it had. Without a journal, a sealed Brain or a Session may have answered later
 // rows; they are passed on too, and earlier rows without an answer have [ErrNotAsked].
 func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	if table.Rows == nil || table.OnAnswers == nil {
 		return fmt.Errorf("%w: a Stream needs Rows and OnAnswers", ErrUsage)
 	} else if table.Session != nil && table.Session.brain.mu != b.mu {

@@ -26,7 +26,7 @@ func (c *Client) RevokeKeySet(ctx context.Context, set abi.Digest) { c.keyring.R
 
 // HasBlob reports whether the cluster serves a blob.
 func (c *Client) HasBlob(ctx context.Context, d abi.Digest) bool {
-	_, err := c.download(ctx, d, 1<<30)
+	_, err := c.conn.Download(ctx, d, 1<<30)
 	return err == nil
 }
 

@@ -12,7 +12,7 @@ func (c *Client) openJournal(s Stream) (*journal.Journal, error) {
 	if s.Journal == "" {
 		return nil, nil //nolint:nilnil // A nil journal is valid.
 	}
-	log, err := journal.Open(&c.env, s.Journal, s.JournalDir, s.First)
+	log, err := journal.Open(&c.conn.Env, s.Journal, s.JournalDir, s.First)
 	if err != nil {
 		return nil, err
 	}

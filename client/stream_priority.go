@@ -12,7 +12,7 @@ const priorityTime = time.Minute
 // noteStream records the start of a stream with a number of rows. s may be nil.
 func (s *Session) noteStream(rows int) {
 	if s != nil && isShortStream(rows) && s.brain.Sealed() && s.exchange.Prepared() {
-		s.lastShort.Store(new(s.brain.client.now()))
+		s.lastShort.Store(new(s.brain.client.conn.Now()))
 	}
 }
 
@@ -28,7 +28,7 @@ func (s *Session) jobsMax(rows int) int {
 	}
 
 	last := s.lastShort.Load()
-	if last == nil || s.brain.client.now().Sub(*last) >= priorityTime {
+	if last == nil || s.brain.client.conn.Now().Sub(*last) >= priorityTime {
 		return math.MaxInt
 	}
 	return max(1, goruntime.GOMAXPROCS(0)/2)

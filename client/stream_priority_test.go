@@ -10,9 +10,10 @@ import (
 
 func TestLongStreamsYieldToShortOnes(t *testing.T) {
 	var now time.Time
-	c := &Client{now: func() time.Time { return now }}
+	c := pinner()
+	c.conn.Now = func() time.Time { return now }
 	s := &Session{
-		brain: &Brain{client: c, sealed: new(sealedBrain)}, exchange: exchange.NewSession(c.now),
+		brain: &Brain{client: c, sealed: new(sealedBrain)}, exchange: exchange.NewSession(c.conn.Now),
 	}
 	s.exchange.MarkPrepared()
 

@@ -23,7 +23,7 @@ func (b *Brain) checkQuoting(table Stream) error {
 // completeQuote adds the Brain and the reply to the part of a quote that the protocol has made.
 func (b *Brain) completeQuote(q *Quote, reply Reply) {
 	q.Model = b.name
-	q.Time = b.client.now().UTC()
+	q.Time = b.client.conn.Now().UTC()
 	q.Author = b.Seal().Author
 	q.Module = b.module
 

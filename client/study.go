@@ -32,44 +32,44 @@ const (
 // StudyService, whose signatures the caller creates and verifies. Repeating a step that the cluster
 // has recorded succeeds and changes nothing.
 func (c *Client) OpenStudy(ctx context.Context, req *cerberusv1.OpenStudyRequest) error {
-	return studyStep(ctx, c, "open the study", c.studies.OpenStudy, req)
+	return studyStep(ctx, c, "open the study", c.conn.Studies.OpenStudy, req)
 }
 
 // EndorseStudy lets the members of the client's list join a study. [Client.UploadMembers] must have
 // stored the list.
 func (c *Client) EndorseStudy(ctx context.Context, req *cerberusv1.EndorseStudyRequest) error {
-	return studyStep(ctx, c, "endorse the study", c.studies.EndorseStudy, req)
+	return studyStep(ctx, c, "endorse the study", c.conn.Studies.EndorseStudy, req)
 }
 
 // AcceptStudy publishes the client's keys as a site or an aggregator.
 func (c *Client) AcceptStudy(ctx context.Context, req *cerberusv1.AcceptStudyRequest) error {
-	return studyStep(ctx, c, "accept the study", c.studies.AcceptStudy, req)
+	return studyStep(ctx, c, "accept the study", c.conn.Studies.AcceptStudy, req)
 }
 
 // Contribute sends a contribution. A person uses a client of the address that the credential names;
 // see [Client.WithIdentity].
 func (c *Client) Contribute(ctx context.Context, req *cerberusv1.ContributeRequest) error {
-	return studyStep(ctx, c, "contribute", c.studies.Contribute, req)
+	return studyStep(ctx, c, "contribute", c.conn.Studies.Contribute, req)
 }
 
 // Withdraw takes the client's contribution out of a study of people.
 func (c *Client) Withdraw(ctx context.Context, req *cerberusv1.WithdrawRequest) error {
-	return studyStep(ctx, c, "withdraw", c.studies.Withdraw, req)
+	return studyStep(ctx, c, "withdraw", c.conn.Studies.Withdraw, req)
 }
 
 // CheckStudy records which people the client refuses as an aggregator.
 func (c *Client) CheckStudy(ctx context.Context, req *cerberusv1.CheckStudyRequest) error {
-	return studyStep(ctx, c, "record the check", c.studies.CheckStudy, req)
+	return studyStep(ctx, c, "record the check", c.conn.Studies.CheckStudy, req)
 }
 
 // GiveShare sends the client's share as a site or an aggregator.
 func (c *Client) GiveShare(ctx context.Context, req *cerberusv1.GiveShareRequest) error {
-	return studyStep(ctx, c, "give the share", c.studies.GiveShare, req)
+	return studyStep(ctx, c, "give the share", c.conn.Studies.GiveShare, req)
 }
 
 // EndStudy ends a study without a result.
 func (c *Client) EndStudy(ctx context.Context, req *cerberusv1.EndStudyRequest) error {
-	return studyStep(ctx, c, "end the study", c.studies.EndStudy, req)
+	return studyStep(ctx, c, "end the study", c.conn.Studies.EndStudy, req)
 }
 
 // Studies lists the studies of a name, or all if it is empty, sorted by digest. Studies of sites
@@ -78,7 +78,7 @@ func (c *Client) Studies(ctx context.Context, name string) ([]*cerberusv1.Study,
 	var all []*cerberusv1.Study
 	req := &cerberusv1.ListStudiesRequest{Name: name}
 	for {
-		page, err := studyCall(ctx, c, "list studies", c.studies.ListStudies, req)
+		page, err := studyCall(ctx, c, "list studies", c.conn.Studies.ListStudies, req)
 		if err != nil {
 			return nil, err
 		}
@@ -96,7 +96,7 @@ func (c *Client) Studies(ctx context.Context, name string) ([]*cerberusv1.Study,
 func (c *Client) Study(
 	ctx context.Context, study abi.Digest,
 ) (*cerberusv1.GetStudyResponse, error) {
-	return studyCall(ctx, c, "read the study", c.studies.GetStudy,
+	return studyCall(ctx, c, "read the study", c.conn.Studies.GetStudy,
 		&cerberusv1.GetStudyRequest{Study: study[:]})
 }
 
@@ -108,7 +108,7 @@ func (c *Client) Contributions(
 ) ([]*cerberusv1.Contribution, error) {
 	var all []*cerberusv1.Contribution
 	for size := 0; ; {
-		page, err := studyCall(ctx, c, "read the contributions", c.studies.ListContributions,
+		page, err := studyCall(ctx, c, "read the contributions", c.conn.Studies.ListContributions,
 			&cerberusv1.ListContributionsRequest{Study: study[:], First: uint32(len(all)), WithData: data})
 		if err != nil {
 			return nil, err
@@ -143,7 +143,7 @@ func checkContributionBlob(x *cerberusv1.Contribution) error {
 // StudyBlob returns the blob of a share or a contribution, and checks its digest. It is for the
 // study's owner and aggregators.
 func (c *Client) StudyBlob(ctx context.Context, study, digest abi.Digest) ([]byte, error) {
-	resp, err := studyCall(ctx, c, "read blob "+digest.Short(), c.studies.ReadStudyBlob,
+	resp, err := studyCall(ctx, c, "read blob "+digest.Short(), c.conn.Studies.ReadStudyBlob,
 		&cerberusv1.ReadStudyBlobRequest{Study: study[:], Digest: digest[:]})
 	if err != nil {
 		return nil, err
@@ -158,21 +158,21 @@ func (c *Client) StudyBlob(ctx context.Context, study, digest abi.Digest) ([]byt
 // digest. It needs the client role.
 func (c *Client) UploadMembers(ctx context.Context, list []byte) (abi.Digest, error) {
 	digest := abi.SumDigest(list)
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return digest, err
 	}
-	_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MEMBERS, digest, list, nil,
-		c.transfer(ctx, "upload members"))
+	_, err := c.conn.Upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MEMBERS, digest, list, nil,
+		c.conn.Progress(ctx, "upload members"))
 	return digest, base.WrapRPC("upload the list of members", err)
 }
 
 // Members downloads an issuer's list of members, and checks its digest.
 func (c *Client) Members(ctx context.Context, digest abi.Digest) ([]byte, error) {
-	if _, err := c.connect(ctx, false); err != nil {
+	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return nil, err
 	}
-	progress := c.transfer(ctx, "download members")
-	list, err := transport.Download(ctx, c.blobs, digest, membersBytesMax, progress)
+	progress := c.conn.Progress(ctx, "download members")
+	list, err := transport.Download(ctx, c.conn.Blobs, digest, membersBytesMax, progress)
 	return list, base.WrapRPC("download the list of members", err)
 }
 
@@ -191,9 +191,9 @@ func studyCall[Req, Resp any](
 	ctx context.Context, c *Client, doing string, call func(context.Context, Req) (Resp, error),
 	req Req,
 ) (resp Resp, err error) {
-	defer c.closing(ctx, &err)
-	if c.transport.ID() == nil {
-		if _, err := c.connect(ctx, false); err != nil {
+	defer c.conn.Closing(ctx, &err)
+	if c.conn.Transport.ID() == nil {
+		if _, err := c.conn.Connect(ctx, false); err != nil {
 			return resp, err
 		}
 	}

@@ -46,8 +46,8 @@ type SummaryText struct {
 // does not summarize, because it is older or lacks the module. A Brain that cannot be described
 // has its name as its title.
 func (c *Client) Summaries(ctx context.Context, language string) (_ []Summary, err error) {
-	defer c.closing(ctx, &err)
-	resp, err := c.brains.ListBrains(ctx, &cerberusv1.ListBrainsRequest{Summaries: true})
+	defer c.conn.Closing(ctx, &err)
+	resp, err := c.conn.Brains.ListBrains(ctx, &cerberusv1.ListBrainsRequest{Summaries: true})
 	if err != nil {
 		return nil, base.WrapRPC("list Brains", err)
 	}

@@ -54,14 +54,14 @@ func (b *Brain) uploadAll(
 	for _, in := range inputs {
 		all += int64(len(in.Data))
 	}
-	whole := b.client.transfer(ctx, "upload")
+	whole := b.client.conn.Progress(ctx, "upload")
 	whole(done, all)
 	send := func(
 		kind cerberusv1.BlobKind, phase string, digest abi.Digest, data []byte,
 	) (int64, error) {
-		part := b.client.transfer(ctx, phase)
+		part := b.client.conn.Progress(ctx, phase)
 		blob := transport.Blob{Kind: kind, Digest: digest, Data: data, Regions: b.regions}
-		n, err := b.client.transport.Upload(ctx, to, blob, func(now, size int64) {
+		n, err := b.client.conn.Transport.Upload(ctx, to, blob, func(now, size int64) {
 			whole(done+now, all)
 			part(now, size)
 		})
@@ -83,7 +83,7 @@ func (b *Brain) uploadAll(
 			for _, in := range inputs {
 				n := int64(len(in.Data))
 				sent.Upload += n
-				b.client.transfer(ctx, phases.UploadInputPrefix+in.Name)(n, n)
+				b.client.conn.Progress(ctx, phases.UploadInputPrefix+in.Name)(n, n)
 			}
 			whole(all, all)
 		}, nil
@@ -200,7 +200,7 @@ func taskError(task *cerberusv1.Task) error {
 func (c *Client) cancelTask(ctx context.Context, id []byte) {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cancelWait)
 	defer stop()
-	_, err := c.tasks.CancelTask(ctx, &cerberusv1.CancelTaskRequest{Id: id})
+	_, err := c.conn.Tasks.CancelTask(ctx, &cerberusv1.CancelTaskRequest{Id: id})
 	if err != nil {
 		c.event(ctx, Event{Phase: "cancel task", Detail: connect.CodeOf(err).String()})
 	}
@@ -286,7 +286,7 @@ func (c *Client) output(ctx context.Context, task *cerberusv1.Task, d abi.Digest
 			return o.GetData(), transport.CheckDigest(o.GetData(), d)
 		}
 	}
-	return c.download(ctx, d, cipherBytesMax)
+	return c.conn.Download(ctx, d, cipherBytesMax)
 }
 
 // outputDigests returns the digests of a task's outputs in the Plan's order.

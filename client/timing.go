@@ -247,7 +247,7 @@ func (b *Brain) paceName(args abi.Args) string {
 // dailyPace returns the budgets in a file of the store, or calibrates them. They are cached for a
 // day, after which the machine or its load may have changed.
 func (b *Brain) dailyPace(name string, calibrate func() (*pace, error)) (*pace, error) {
-	today := b.client.now().Unix() / (24 * 60 * 60)
+	today := b.client.conn.Now().Unix() / (24 * 60 * 60)
 	p, err := b.cachedPace(name)
 	if err == nil && p.Day == today && p.Encode.Gas != 0 {
 		return p, nil
@@ -261,12 +261,12 @@ func (b *Brain) dailyPace(name string, calibrate func() (*pace, error)) (*pace, 
 		return nil, fmt.Errorf("cache the module's budgets: %w", err)
 	}
 	digest := abi.SumDigest(text)
-	return p, b.client.store.Write(name, append(digest[:], text...))
+	return p, b.client.conn.Store.Write(name, append(digest[:], text...))
 }
 
 // cachedPace reads the file that dailyPace wrote: a digest, then the JSON that it covers.
 func (b *Brain) cachedPace(name string) (*pace, error) {
-	raw, err := b.client.store.Read(name)
+	raw, err := b.client.conn.Store.Read(name)
 	if err != nil {
 		return nil, err
 	}

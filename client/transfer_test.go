@@ -147,7 +147,7 @@ func pattern(n int) []byte {
 
 func (n *blobNode) upload(t *testing.T, c *Client, data []byte) (int64, error) {
 	t.Helper()
-	return c.upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
+	return c.conn.Upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
 		data, nil, nil)
 }
 
@@ -246,7 +246,7 @@ func TestDownloadRefusesLies(t *testing.T) {
 		}
 	}
 	n := &blobNode{read: honest}
-	if got, err := n.dial(t).download(t.Context(), digest, limit); err != nil ||
+	if got, err := n.dial(t).conn.Download(t.Context(), digest, limit); err != nil ||
 		!bytes.Equal(got, data) {
 		t.Fatalf("an honest node: %d bytes, %v", len(got), err)
 	}
@@ -279,7 +279,7 @@ func TestDownloadRefusesLies(t *testing.T) {
 		n := &blobNode{read: func(req *cerberusv1.ReadBlobRequest) *cerberusv1.ReadBlobResponse {
 			return change(req.GetOffset(), honest(req))
 		}}
-		if got, err := n.dial(t).download(t.Context(), digest, limit); got != nil ||
+		if got, err := n.dial(t).conn.Download(t.Context(), digest, limit); got != nil ||
 			!errors.Is(err, ErrVerification) {
 			t.Errorf("%s: %d bytes, %v", name, len(got), err)
 		}
@@ -291,7 +291,7 @@ func TestDownloadRefusesOversizedMessages(t *testing.T) {
 	n := &blobNode{read: func(*cerberusv1.ReadBlobRequest) *cerberusv1.ReadBlobResponse {
 		return &cerberusv1.ReadBlobResponse{Data: make([]byte, transport.ReadBytesMax+1), TotalBytes: 1}
 	}}
-	_, err := n.dial(t).download(t.Context(), abi.Digest{}, 1<<30)
+	_, err := n.dial(t).conn.Download(t.Context(), abi.Digest{}, 1<<30)
 	if connect.CodeOf(err) != connect.CodeResourceExhausted {
 		t.Errorf("%v", err)
 	}

@@ -67,7 +67,7 @@ type Verification struct {
 func (c *Client) Verify(
 	ctx context.Context, p *Pack, sources ...Source,
 ) (_ *Verification, err error) {
-	defer c.closing(ctx, &err)
+	defer c.conn.Closing(ctx, &err)
 	return c.verify(ctx, p, sources, c.development)
 }
 
@@ -76,7 +76,7 @@ func (c *Client) Verify(
 func (b *Brain) Verify(
 	ctx context.Context, p *Pack, sources ...Source,
 ) (_ *Verification, err error) {
-	defer b.client.closing(ctx, &err)
+	defer b.client.conn.Closing(ctx, &err)
 	v, err := b.client.verify(ctx, p, sources, b.trial())
 	if err == nil && v.Brain != b.manifest.Name {
 		return nil, fmt.Errorf("%w: this is a result of Brain %s, not of %s", ErrUsage, v.Brain, b.name)
@@ -167,7 +167,7 @@ func (c *Client) judge(
 ) (*bundle.Report, error) {
 	c.event(ctx, Event{Phase: "verify attestation"})
 	r, err := bundle.Verify(ctx, b, want, m,
-		bundle.Policy{AllowDevelopmentSetup: development, Now: c.now})
+		bundle.Policy{AllowDevelopmentSetup: development, Now: c.conn.Now})
 	switch {
 	case err == nil:
 		return r, nil

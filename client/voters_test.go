@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/host/identity"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -68,7 +69,7 @@ func (v *testVoter) GetStatus(
 	context.Context, *cerberusv1.GetStatusRequest,
 ) (*cerberusv1.GetStatusResponse, error) {
 	return &cerberusv1.GetStatusResponse{
-		Ready: true, ClusterId: make([]byte, clusterIDBytes), NodeAddress: v.record.GetAddress(),
+		Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes), NodeAddress: v.record.GetAddress(),
 	}, nil
 }
 
@@ -92,7 +93,7 @@ func TestLearnVoters(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	c.transport.Authorities = authorities
+	c.conn.Transport.Authorities = authorities
 	if _, err := c.Connect(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
@@ -136,14 +137,14 @@ func TestKeepAvailable(t *testing.T) {
 	defer stop()
 	for c.Node() != second.server.URL {
 		<-time.After(time.Millisecond)
-		c.transport.SetPosition(1)
+		c.conn.Transport.SetPosition(1)
 	}
 	stop()
-	c.transport.SetPosition(0)
+	c.conn.Transport.SetPosition(0)
 
 	first.frozen.Lock()
 	defer first.frozen.Unlock()
-	conn, err := c.transport.DialMember(t.Context(), abi.Address(second.record.GetAddress()))
+	conn, err := c.conn.Transport.DialMember(t.Context(), abi.Address(second.record.GetAddress()))
 	if err != nil || c.Node() != first.server.URL {
 		t.Fatalf("the dial has depended on the frozen node: %v", err)
 	}

@@ -18,7 +18,7 @@ import (
 func (c *Client) newWallet(p Payment) *voucher.Wallet {
 	balance := func(ctx context.Context) (typed.Amount, bool) {
 		// The balance of an account says nothing if another one pays for it.
-		account, err := c.Account(ctx, p.Payer)
+		account, err := c.conn.Account(ctx, p.Payer)
 		funds := voucher.Amount(account.GetFree())
 
 		self := c.Address()
@@ -30,7 +30,7 @@ func (c *Client) newWallet(p Payment) *voucher.Wallet {
 		}
 		return funds, err == nil && account.GetPayer() == nil
 	}
-	return &voucher.Wallet{Limits: p.limits(), Env: &c.env, Balance: balance}
+	return &voucher.Wallet{Limits: p.limits(), Env: &c.conn.Env, Balance: balance}
 }
 
 // costAt converts the cost of questions that a wallet has paid to members.
@@ -53,7 +53,7 @@ func (b *Brain) newMeter(node transport.Node) *voucher.Meter {
 	}
 
 	return voucher.NewMeter(tariff, node.URL, func(ctx context.Context) (voucher.Payee, error) {
-		conn, err := b.client.transport.Dial(node.URL, b.cluster, transport.WithRetries)
+		conn, err := b.client.conn.Transport.Dial(node.URL, b.cluster, transport.WithRetries)
 		if err != nil {
 			return voucher.Payee{}, err
 		}

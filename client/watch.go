@@ -52,16 +52,16 @@ func (c *Client) until(
 ) (*cerberusv1.Task, error) {
 	id := task.GetId()
 	var trouble error
-	backoff := c.transport.Link.NewBackoff(c.config.RetryTimeout)
+	backoff := c.conn.Transport.Link.NewBackoff(c.config.RetryTimeout)
 	for !over(task) {
-		at := c.transport.Position()
+		at := c.conn.Transport.Position()
 		now, err := c.follow(ctx, req, over)
 		switch {
 		case ctx.Err() != nil:
 			return nil, unseen(ctx, id, trouble)
 		case now != nil:
 			task, trouble = now, nil
-			backoff = c.transport.Link.NewBackoff(c.config.RetryTimeout)
+			backoff = c.conn.Transport.Link.NewBackoff(c.config.RetryTimeout)
 		case err == nil:
 			return nil, fmt.Errorf("%w: the node sent no state for task %x", ErrVerification, id)
 		case !base.Unanswered(err):
@@ -73,7 +73,7 @@ func (c *Client) until(
 			base.Sleep(ctx, watchPause)
 		default:
 			trouble = base.WrapRPC("watch task", err)
-			c.transport.Leave(at)
+			c.conn.Transport.Leave(at)
 			if !backoff.Wait(ctx, trouble) && ctx.Err() == nil {
 				return nil, trouble
 			}
@@ -100,7 +100,7 @@ func (c *Client) follow(
 	timer := time.AfterFunc(silenceMax, func() { stop(errSilent) })
 	defer timer.Stop()
 	id := req.GetId()
-	stream, err := c.tasks.WatchTask(ctx, req)
+	stream, err := c.conn.Tasks.WatchTask(ctx, req)
 	if err != nil {
 		return nil, silence(ctx, err)
 	}

@@ -18,6 +18,7 @@ var (
 	ErrClosed       = errors.New("client closed")
 	ErrMissing      = errors.New("missing")
 	ErrPrice        = errors.New("price")
+	ErrChanged      = errors.New("changed since first use")
 	ErrNotAsked     = errors.New("not asked")
 )
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 )
@@ -55,3 +56,6 @@ func SilentPeer(err error) bool {
 	// Package http has no error value for a failed ping.
 	return err != nil && strings.Contains(err.Error(), "client connection lost")
 }
+
+// PollInterval is the pause between two calls while a node loads or checks a library or a list.
+const PollInterval = 2 * time.Second

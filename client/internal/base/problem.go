@@ -11,15 +11,20 @@ type Problem struct { //nolint:errname // It describes an error.
 
 // The codes that the internal packages report. Package client documents them.
 const (
-	ProblemNoKey       = "no_key"
-	ProblemNotAsked    = "not_asked"
-	ProblemOneNode     = "one_node"
-	ProblemPrice       = "price"
-	ProblemRefused     = "refused"
-	ProblemSigner      = "signer"
-	ProblemStore       = "store"
-	ProblemUnreachable = "unreachable"
-	ProblemWithheld    = "withheld"
+	ProblemBrainChanged       = "brain_changed"
+	ProblemCertificateChanged = "certificate_changed"
+	ProblemClusterChanged     = "cluster_changed"
+	ProblemLibraryChanged     = "library_changed"
+	ProblemSetupChanged       = "setup_changed"
+	ProblemNoKey              = "no_key"
+	ProblemNotAsked           = "not_asked"
+	ProblemOneNode            = "one_node"
+	ProblemPrice              = "price"
+	ProblemRefused            = "refused"
+	ProblemSigner             = "signer"
+	ProblemStore              = "store"
+	ProblemUnreachable        = "unreachable"
+	ProblemWithheld           = "withheld"
 )
 
 func newProblem(code string, values ...string) Problem {

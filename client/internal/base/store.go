@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/cerberus-host/cerberus/abi"
 )
 
 // A Store holds a client's files. Its methods are those of client.Store, which documents them.
@@ -94,3 +96,6 @@ func (m *MemStore) put(name string, data []byte) {
 	}
 	m.files[name] = slices.Clone(data)
 }
+
+// HexName is the name of the file that holds the blob of that digest.
+func HexName(d abi.Digest) string { return strings.TrimPrefix(d.String(), "sha256:") }

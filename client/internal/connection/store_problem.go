@@ -1,4 +1,4 @@
-package client
+package connection
 
 import (
 	"errors"
@@ -7,40 +7,40 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/base"
 )
 
-// tellingStore attaches [ProblemStore] to the errors of a store.
-type tellingStore struct{ Store }
+// tellingStore attaches [base.ProblemStore] to the errors of a store.
+type tellingStore struct{ base.Store }
 
-// Read implements [Store].
+// Read implements [base.Store].
 func (s tellingStore) Read(name string) ([]byte, error) {
 	data, err := s.Store.Read(name)
 	return data, storeProblem(name, err)
 }
 
-// Write implements [Store].
+// Write implements [base.Store].
 func (s tellingStore) Write(name string, data []byte) error {
 	return storeProblem(name, s.Store.Write(name, data))
 }
 
-// Create implements [Store].
+// Create implements [base.Store].
 func (s tellingStore) Create(name string, data []byte) error {
 	return storeProblem(name, s.Store.Create(name, data))
 }
 
-// Remove implements [Store].
+// Remove implements [base.Store].
 func (s tellingStore) Remove(name string) error {
 	return storeProblem(name, s.Store.Remove(name))
 }
 
-// List implements [Store].
+// List implements [base.Store].
 func (s tellingStore) List(prefix string) ([]string, error) {
 	names, err := s.Store.List(prefix)
 	return names, storeProblem(prefix, err)
 }
 
-// storeProblem attaches [ProblemStore] to an error, unless that only reports whether a file exists.
+// storeProblem attaches [base.ProblemStore] to an error, unless that only reports whether a file exists.
 func storeProblem(name string, err error) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return base.Explain(err, ProblemStore, "file", name)
+	return base.Explain(err, base.ProblemStore, "file", name)
 }

@@ -1,4 +1,4 @@
-package client
+package connection
 
 import (
 	"encoding/json"
@@ -15,8 +15,17 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// lockFile is the name of the pins in the store.
-const lockFile = "brains.lock"
+// The files of the store that a server may keep in memory: see [Conn.EnableOverlay].
+const (
+	// LockFile has the [Lock].
+	LockFile = "brains.lock"
+	// SealsFile has the pins of seals, and PricesFile the prices that were last accepted. Their keys
+	// are the cluster's id and a name, joined by "/". That of a price may be a module's digest.
+	SealsFile  = "seals.lock"
+	PricesFile = "prices.json"
+	// PaddingFolder has the times to which modules are padded.
+	PaddingFolder = "cache/padding/"
+)
 
 // Lock holds the values that the client pinned at first use. It is stored as indented JSON, so that
 // people can read and review it.
@@ -34,8 +43,8 @@ type Lock struct {
 	Setups map[string]abi.Digest `json:"setups,omitempty"`
 }
 
-func (c *Client) readLock() (*Lock, error) {
-	b, err := c.store.Read(lockFile)
+func (c *Conn) readLock() (*Lock, error) {
+	b, err := c.Store.Read(LockFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &Lock{Clusters: map[string]string{}, Brains: map[string]abi.Digest{}}, nil
 	}
@@ -44,42 +53,42 @@ func (c *Client) readLock() (*Lock, error) {
 	}
 	text, err := ingest.Text(b) // people edit it
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, lockFile, err)
+		return nil, fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", base.ErrStore, LockFile, err)
 	}
 	l := new(Lock)
 	dec := json.NewDecoder(strings.NewReader(text))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(l); err != nil {
-		return nil, fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, lockFile, err)
+		return nil, fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", base.ErrStore, LockFile, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%w: %s is corrupt: it has trailing data; rename it to pin again",
-			ErrStore, lockFile)
+			base.ErrStore, LockFile)
 	}
 	if l.Clusters == nil || l.Brains == nil {
-		return nil, fmt.Errorf("%w: %s lacks a section; rename it to pin again", ErrStore, lockFile)
+		return nil, fmt.Errorf("%w: %s lacks a section; rename it to pin again", base.ErrStore, LockFile)
 	}
 	return l, nil
 }
 
-func (c *Client) writeLock(l *Lock) error { return writeIndented(c.store, lockFile, l) }
+func (c *Conn) writeLock(l *Lock) error { return WriteIndented(c.Store, LockFile, l) }
 
-// pinCluster checks the cluster's id against the one seen first at each of the addresses.
-func (c *Client) pinCluster(id string, acceptNew bool) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
+// PinCluster checks the cluster's id against the one seen first at each of the addresses.
+func (c *Conn) PinCluster(id string, acceptNew bool) error {
+	c.PinsMu.Lock()
+	defer c.PinsMu.Unlock()
 	l, err := c.readLock()
 	if err != nil {
 		return err
 	}
 	changed := false
-	for _, node := range c.addresses {
+	for _, node := range c.Addresses {
 		old, seen := l.Clusters[node]
 		if seen && old != id && !acceptNew {
 			return base.Explain(fmt.Errorf("%w: %w: the node at %s belongs to cluster %.16s…, not to %.16s… as "+
 				"before; if you expected that, retry with --accept-new",
-				ErrRefused, ErrChanged, node, id, old),
-				ProblemClusterChanged, "node", node, "old", old, "new", id)
+				base.ErrRefused, base.ErrChanged, node, id, old),
+				base.ProblemClusterChanged, "node", node, "old", old, "new", id)
 		}
 		changed = changed || old != id
 		l.Clusters[node] = id
@@ -90,11 +99,11 @@ func (c *Client) pinCluster(id string, acceptNew bool) error {
 	return c.writeLock(l)
 }
 
-// pinModule checks a Brain's module digest against the pinned one. ref is the reference as the user
+// PinModule checks a Brain's module digest against the pinned one. ref is the reference as the user
 // typed it: the pin must not depend on a name that the node chooses.
-func (c *Client) pinModule(cluster, ref string, module abi.Digest, acceptNew bool) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
+func (c *Conn) PinModule(cluster, ref string, module abi.Digest, acceptNew bool) error {
+	c.PinsMu.Lock()
+	defer c.PinsMu.Unlock()
 	l, err := c.readLock()
 	if err != nil {
 		return err
@@ -106,18 +115,18 @@ func (c *Client) pinModule(cluster, ref string, module abi.Digest, acceptNew boo
 		return nil
 	case seen && !acceptNew:
 		return base.Explain(fmt.Errorf("%w: %w: Brain %s now runs %s, not %s as at first use; review the "+
-			"change, then retry with --accept-new", ErrRefused, ErrChanged, ref, module, old),
-			ProblemBrainChanged, "brain", ref, "old", old.String(), "new", module.String())
+			"change, then retry with --accept-new", base.ErrRefused, base.ErrChanged, ref, module, old),
+			base.ProblemBrainChanged, "brain", ref, "old", old.String(), "new", module.String())
 	}
 	l.Brains[name] = module
 	return c.writeLock(l)
 }
 
-// pinSetup checks the digest of a cluster's proving setup, zero if it has none, against the pinned
+// PinSetup checks the digest of a cluster's proving setup, zero if it has none, against the pinned
 // one, so that a node cannot stop proving unnoticed.
-func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
+func (c *Conn) PinSetup(cluster string, setup abi.Digest, acceptNew bool) error {
+	c.PinsMu.Lock()
+	defer c.PinsMu.Unlock()
 	l, err := c.readLock()
 	if err != nil {
 		return err
@@ -128,12 +137,12 @@ func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) erro
 		return nil
 	case seen && !acceptNew && setup.IsZero():
 		return base.Explain(fmt.Errorf("%w: %w: the cluster proved its results under setup %s and now has "+
-			"no setup; if you expected that, ask once with --accept-new --attest=rerun", ErrRefused,
-			ErrChanged, old), ProblemSetupChanged, "old", old.String())
+			"no setup; if you expected that, ask once with --accept-new --attest=rerun", base.ErrRefused,
+			base.ErrChanged, old), base.ProblemSetupChanged, "old", old.String())
 	case seen && !acceptNew:
 		return base.Explain(fmt.Errorf("%w: %w: the cluster now proves under setup %s, not under %s as at "+
-			"first use; if you expected that, retry with --accept-new", ErrRefused, ErrChanged, setup,
-			old), ProblemSetupChanged, "old", old.String(), "new", setup.String())
+			"first use; if you expected that, retry with --accept-new", base.ErrRefused, base.ErrChanged, setup,
+			old), base.ProblemSetupChanged, "old", old.String(), "new", setup.String())
 	}
 	if l.Setups == nil {
 		l.Setups = make(map[string]abi.Digest)
@@ -146,20 +155,20 @@ func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) erro
 }
 
 // acceptOthers grants or withdraws permission to replace the pinned node, once at each address.
-func (c *Client) acceptOthers(accept bool) {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
+func (c *Conn) acceptOthers(accept bool) {
+	c.PinsMu.Lock()
+	defer c.PinsMu.Unlock()
 	c.acceptNodes = nil
 	if accept {
-		c.acceptNodes = slices.Clone(c.addresses)
+		c.acceptNodes = slices.Clone(c.Addresses)
 	}
 }
 
-// pinNode checks the peer at an address against the one pinned at first contact. A certificate from
+// PinNode checks the peer at an address against the one pinned at first contact. A certificate from
 // a CA may replace a pinned node, but a self-signed one may not replace a CA's.
-func (c *Client) pinNode(node, who string) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
+func (c *Conn) PinNode(node, who string) error {
+	c.PinsMu.Lock()
+	defer c.PinsMu.Unlock()
 	l, err := c.readLock()
 	if err != nil {
 		return err
@@ -177,8 +186,8 @@ func (c *Client) pinNode(node, who string) error {
 		}
 		return &base.LocalError{Cause: base.Explain(fmt.Errorf("%w: %w: %s is node %s now, but %s at first contact: "+
 			"it may be an impostor; if you expected the change, retry with --accept-new",
-			ErrRefused, ErrChanged, node, who, before),
-			ProblemCertificateChanged, "node", node, "old", old, "new", who)}
+			base.ErrRefused, base.ErrChanged, node, who, before),
+			base.ProblemCertificateChanged, "node", node, "old", old, "new", who)}
 	}
 	if l.Nodes == nil {
 		l.Nodes = make(map[string]string)

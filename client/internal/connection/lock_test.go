@@ -1,4 +1,4 @@
-package client
+package connection
 
 import (
 	"errors"
@@ -7,7 +7,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
-	"github.com/cerberus-host/cerberus/client/internal/keyring"
 )
 
 const (
@@ -15,11 +14,9 @@ const (
 	clusterB = "bb00000000000000000000000000000000000000000000000000000000000000"
 )
 
-// pinner is a client that can do no more than pin.
-func pinner() *Client {
-	c := &Client{addresses: []string{"http://node"}, store: NewMemStore()}
-	c.keyring = keyring.New(&base.Env{Store: c.store}, nil)
-	return c
+// pinner returns a connection that can do no more than pin.
+func pinner() *Conn {
+	return &Conn{Addresses: []string{"http://node"}, Env: base.Env{Store: new(base.MemStore)}}
 }
 
 func TestPinsHoldUntilAccepted(t *testing.T) {
@@ -40,8 +37,8 @@ func TestPinsHoldUntilAccepted(t *testing.T) {
 		{two, clusterA, false, false},
 		{one, clusterA, false, true},
 	} {
-		err := c.pinModule(step.cluster, "brain", step.digest, step.accept)
-		if errors.Is(err, ErrChanged) != step.changed || errors.Is(err, ErrRefused) != step.changed {
+		err := c.PinModule(step.cluster, "brain", step.digest, step.accept)
+		if errors.Is(err, base.ErrChanged) != step.changed || errors.Is(err, base.ErrRefused) != step.changed {
 			t.Errorf("step %d: %v", i, err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "--accept-new") {
@@ -49,7 +46,7 @@ func TestPinsHoldUntilAccepted(t *testing.T) {
 		}
 	}
 	// Name and number are different things to type, and so different pins.
-	if err := c.pinModule(clusterA, "7", one, false); err != nil {
+	if err := c.PinModule(clusterA, "7", one, false); err != nil {
 		t.Error(err)
 	}
 }
@@ -66,13 +63,13 @@ func TestClusterIsPinnedByAddress(t *testing.T) {
 		{clusterB, true, false},
 		{clusterB, false, false},
 	} {
-		err := c.pinCluster(step.cluster, step.accept)
-		if errors.Is(err, ErrChanged) != step.changed {
+		err := c.PinCluster(step.cluster, step.accept)
+		if errors.Is(err, base.ErrChanged) != step.changed {
 			t.Errorf("step %d: %v", i, err)
 		}
 	}
-	other := &Client{addresses: []string{"http://another"}, store: c.store}
-	if err := other.pinCluster(clusterA, false); err != nil {
+	other := &Conn{Addresses: []string{"http://another"}, Env: c.Env}
+	if err := other.PinCluster(clusterA, false); err != nil {
 		t.Errorf("another address: %v", err)
 	}
 }
@@ -92,13 +89,13 @@ func TestDamagedLockIsNoFreshStart(t *testing.T) {
 		"array":           `[]`,
 	} {
 		c := pinner()
-		if err := c.store.Write(lockFile, []byte(text)); err != nil {
+		if err := c.Store.Write(LockFile, []byte(text)); err != nil {
 			t.Fatal(err)
 		}
-		if err := c.pinModule(clusterA, "b", abi.SumDigest(nil), true); !errors.Is(err, ErrStore) {
+		if err := c.PinModule(clusterA, "b", abi.SumDigest(nil), true); !errors.Is(err, base.ErrStore) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if left, err := c.store.Read(lockFile); err != nil || string(left) != text {
+		if left, err := c.Store.Read(LockFile); err != nil || string(left) != text {
 			t.Errorf("%s: the file was changed: %q, %v", name, left, err)
 		}
 	}
@@ -110,12 +107,12 @@ func FuzzReadLock(f *testing.F) {
 	f.Add([]byte(`{"clusters":{},"brains":{"":""}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		c := pinner()
-		if err := c.store.Write(lockFile, text); err != nil {
+		if err := c.Store.Write(LockFile, text); err != nil {
 			t.Fatal(err)
 		}
 		l, err := c.readLock()
 		if err != nil {
-			if !errors.Is(err, ErrStore) {
+			if !errors.Is(err, base.ErrStore) {
 				t.Fatalf("untyped error %v", err)
 			}
 			return
@@ -129,24 +126,6 @@ func FuzzReadLock(f *testing.F) {
 			t.Fatalf("%v, %v, %v", l, again, err)
 		}
 	})
-}
-
-func TestParseRef(t *testing.T) {
-	zero := "sha256:" + strings.Repeat("0", 64)
-	for ref, ok := range map[string]bool{
-		"mood": true, "7": true, "1024": true, "mood@" + zero: true,
-		"": false, "@" + zero: false, "0": false, "1025": false, "a/b": false, "mood@": false,
-		"mood@12": false, "mood@" + strings.ToUpper(zero): false, "a\x1b": false,
-		strings.Repeat("a", abi.NameBytesMax+1): false, "99999999999999999999999": true,
-	} {
-		name, pin, err := parseRef(ref)
-		if (err == nil) != ok || err != nil && !errors.Is(err, ErrUsage) {
-			t.Errorf("%q: %v", ref, err)
-		}
-		if err == nil && (pin != nil) != strings.Contains(ref, "@") {
-			t.Errorf("%q: name %q, pin %v", ref, name, pin)
-		}
-	}
 }
 
 // TestClusterKeepsItsSetup: a cluster that proved its results goes on doing so, under the
@@ -171,15 +150,15 @@ func TestClusterKeepsItsSetup(t *testing.T) {
 		{none, false, false},
 		{one, false, false},
 	} {
-		err := c.pinSetup(clusterA, step.setup, step.accept)
-		if errors.Is(err, ErrChanged) != step.changed || errors.Is(err, ErrRefused) != step.changed {
+		err := c.PinSetup(clusterA, step.setup, step.accept)
+		if errors.Is(err, base.ErrChanged) != step.changed || errors.Is(err, base.ErrRefused) != step.changed {
 			t.Errorf("step %d: %v", i, err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "--accept-new") {
 			t.Errorf("step %d: no way out: %v", i, err)
 		}
 	}
-	if err := c.pinSetup(clusterB, two, false); err != nil {
+	if err := c.PinSetup(clusterB, two, false); err != nil {
 		t.Errorf("another cluster: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package client
+package connection
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 )
 
 // overlayBytesMax bounds the files of an [overlayStore].
@@ -20,7 +21,7 @@ const overlayBytesMax = 64 << 20
 // A later write tries the Store again, unless another process has changed the file there. The new
 // content derives from the copy in memory, and would erase the pins of that process.
 type overlayStore struct {
-	Store
+	base.Store
 
 	// mu guards the fields below. It is not held while the Store writes.
 	mu      sync.Mutex
@@ -38,7 +39,7 @@ type overlayFile struct {
 // the process, and other processes must see the counts of a shared key.
 func mayOverlay(name string) bool {
 	first, _, _ := strings.Cut(name, "/")
-	return slices.Contains([]string{lockFile, sealsLock, pricesName, "cache", "keys"}, first)
+	return slices.Contains([]string{LockFile, SealsFile, PricesFile, "cache", "keys"}, first)
 }
 
 func (s *overlayStore) enable(onError func(error)) {
@@ -51,7 +52,7 @@ func (s *overlayStore) enable(onError func(error)) {
 	}
 }
 
-// Read implements [Store].
+// Read implements [base.Store].
 func (s *overlayStore) Read(name string) ([]byte, error) {
 	if file, found := s.lookUp(name); found {
 		return file.data, nil
@@ -59,10 +60,10 @@ func (s *overlayStore) Read(name string) ([]byte, error) {
 	return s.Store.Read(name)
 }
 
-// Write implements [Store].
+// Write implements [base.Store].
 func (s *overlayStore) Write(name string, data []byte) error {
 	if file, found := s.lookUp(name); found && file.hidden != s.storedDigest(name) {
-		return s.keep(name, data, true, fmt.Errorf("%w: another process has changed %s", ErrStore, name))
+		return s.keep(name, data, true, fmt.Errorf("%w: another process has changed %s", base.ErrStore, name))
 	}
 
 	if err := s.Store.Write(name, data); err != nil {
@@ -72,7 +73,7 @@ func (s *overlayStore) Write(name string, data []byte) error {
 	return nil
 }
 
-// Create implements [Store].
+// Create implements [base.Store].
 func (s *overlayStore) Create(name string, data []byte) error {
 	if _, found := s.lookUp(name); found {
 		return fmt.Errorf("create %s: %w", name, fs.ErrExist)
@@ -85,7 +86,7 @@ func (s *overlayStore) Create(name string, data []byte) error {
 	return s.keep(name, data, false, err)
 }
 
-// Remove implements [Store].
+// Remove implements [base.Store].
 func (s *overlayStore) Remove(name string) error {
 	s.forget(name)
 	return s.Store.Remove(name)
@@ -111,7 +112,7 @@ func (s *overlayStore) keep(name string, data []byte, replace bool, cause error)
 		file.hidden = s.storedDigest(name)
 
 		// A padding is written when a module overruns its time, which can depend on a row.
-		if s.onError != nil && !strings.HasPrefix(name, paddingFolder) {
+		if s.onError != nil && !strings.HasPrefix(name, PaddingFolder) {
 			s.onError(cause)
 		}
 	}
