@@ -278,7 +278,7 @@ func (b *Brain) load(ctx context.Context, ahead *preload) error {
 		return nil
 	}
 	if err := b.loadGuest(ctx, module); err != nil {
-		return sandboxError("load module", err)
+		return base.SandboxError("load module", err)
 	}
 	if b.manifest.Model == nil || b.sealed != nil {
 		return nil

@@ -32,7 +32,8 @@ func newSecureNode(t *testing.T) *secureNode {
 	n := &secureNode{}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(&statusNode{
-		status: &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)},
+		status: &cerberusv1.GetStatusResponse{Ready: true,
+			ClusterId: make([]byte, connection.ClusterIDBytes)},
 	}))
 	server := httptest.NewUnstartedServer(mux)
 	server.EnableHTTP2 = true
@@ -144,7 +145,7 @@ func TestAnotherNodeIsAcceptedOnce(t *testing.T) {
 		c.conn.Transport.CloseIdle()
 	}
 	node.current.Store(ownCertificate(t, 0))
-	if _, err := c.Nodes(t.Context()); !errors.Is(err, ErrChanged) {
+	if _, err := c.conn.Transport.ListNodes(t.Context()); !errors.Is(err, ErrChanged) {
 		t.Errorf("%v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
@@ -104,7 +105,7 @@ func TestReceiptsContinue(t *testing.T) {
 	u := newUser(t, server.URL)
 	for _, n := range []int{5, 0, 3} {
 		b.grow(1, n)
-		if c, err := u.Checkpoint(t.Context()); err != nil || c.Size != b.tree.Size() {
+		if c, err := admin.New(u.Client).Checkpoint(t.Context()); err != nil || c.Size != b.tree.Size() {
 			t.Fatalf("after %d more: %v", n, err)
 		}
 	}
@@ -119,13 +120,13 @@ func TestReceiptsContinue(t *testing.T) {
 	} {
 		b.tree = &receipt.Tree{}
 		lie()
-		_, err := u.Checkpoint(t.Context())
+		_, err := admin.New(u.Client).Checkpoint(t.Context())
 		if !errors.Is(err, client.ErrChanged) || !errors.Is(err, client.ErrVerification) {
 			t.Errorf("receipts are %s: %v", what, err)
 		}
 	}
 	b.tree, b.signs = honest, 1
-	if _, err := u.Checkpoint(t.Context()); !errors.Is(err, client.ErrVerification) {
+	if _, err := admin.New(u.Client).Checkpoint(t.Context()); !errors.Is(err, client.ErrVerification) {
 		t.Errorf("one of three signed: %v", err)
 	}
 }
@@ -143,7 +144,8 @@ func TestAnotherReceipt(t *testing.T) {
 		{Which: &cerberusv1.GetReceiptRequest_Number{Number: 7}},
 		{Which: &cerberusv1.GetReceiptRequest_Task{Task: slices.Repeat([]byte{1}, 32)}},
 	} {
-		if r, err := u.BookedReceipt(t.Context(), req); !errors.Is(err, client.ErrVerification) {
+		if r, err := admin.New(u.Client).BookedReceipt(t.Context(), req); !errors.Is(err,
+			client.ErrVerification) {
 			t.Errorf("asked for %v: %v, %v", req, r, err)
 		}
 	}

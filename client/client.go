@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/keyring"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
+	"github.com/cerberus-host/cerberus/client/internal/served"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -96,8 +97,6 @@ type Client struct {
 	// freeMemory and freeDisk are replaced in tests.
 	freeMemory func() int64
 	freeDisk   func(dir string) (int64, error)
-	// effort starts measuring the CPU time of the calling thread.
-	effort func() effort
 	// insecure allows the weak parameter sets for tests.
 	insecure bool
 	// compilers are tried one after the other.
@@ -111,12 +110,8 @@ type Client struct {
 	// comparing is held while key commitments are compared with their key set.
 	comparing ctxmutex.Mutex
 
-	// downloadedAtOnce is the size in bytes up to which a library's texts are downloaded at its first
-	// question.
-	downloadedAtOnce int64
-	// checkOneIn is the mean number of library searches per spot check of the node; 0 disables all
-	// checks but the first.
-	checkOneIn int
+	// tables has the thresholds for libraries and lists, which tests change.
+	tables served.Limits
 
 	// answerMemories has an [exchange.AnswerMemory] for each author's address.
 	answerMemories sync.Map
@@ -166,9 +161,8 @@ func newClient(cfg Config, key *identity.Key) (*Client, error) {
 
 	c := &Client{
 		conn: conn, config: cfg, sandbox: cfg.Sandbox, insecure: cfg.AllowInsecureParams,
-		development: cfg.AllowDevelopmentSetup, downloadedAtOnce: downloadedAtOnce,
-		checkOneIn: checkOneIn, comparing: ctxmutex.New(), freeMemory: freeMemory,
-		freeDisk: sysinfo.FreeDisk, effort: func() effort { return beginEffort(conn.Now) },
+		development: cfg.AllowDevelopmentSetup, tables: served.DefaultLimits(),
+		comparing: ctxmutex.New(), freeMemory: freeMemory, freeDisk: sysinfo.FreeDisk,
 	}
 	if c.compilers = cfg.Compilers; c.compilers == nil {
 		c.compilers = squeeze.Versions()

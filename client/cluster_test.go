@@ -114,7 +114,8 @@ func TestUploadGoesOnElsewhere(t *testing.T) {
 	next := new(placedNode)
 	c := dialAll(t, dying.handler(t), next.handler(t))
 	data := pattern(95)
-	sent, err := c.conn.Upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
+	sent, err := c.conn.Upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT,
+		abi.SumDigest(data),
 		data, nil, nil)
 	if err != nil || sent != 40+95 || !bytes.Equal(next.content(), data) {
 		t.Errorf("sent %d, %v; the next node has %d bytes", sent, err, len(next.content()))
@@ -130,7 +131,8 @@ func TestUploadGoesToItsRegion(t *testing.T) {
 		regions []string
 		node    *placedNode
 	}{{[]string{"there"}, there}, {[]string{"here", "nowhere"}, here}} {
-		_, err := c.conn.Upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, abi.SumDigest(data),
+		_, err := c.conn.Upload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT,
+			abi.SumDigest(data),
 			data, test.regions, nil)
 		if err != nil || !bytes.Equal(test.node.content(), data) {
 			t.Errorf("%v: %v, %d bytes", test.regions, err, len(test.node.content()))

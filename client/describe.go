@@ -7,6 +7,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/ckks"
+	"github.com/cerberus-host/cerberus/client/internal/garbled"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -83,7 +85,7 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 		c.described.add(b.module, found.GetManifest(), found.GetAbout())
 	}
 	var module []byte
-	_, missing := c.held(b.module, abi.ModuleBytesMax)
+	_, missing := c.conn.Held(b.module, abi.ModuleBytesMax)
 	if missing != nil && len(found.GetManifest()) > 0 {
 		err = b.believe(found)
 	} else {
@@ -95,8 +97,8 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 
 	d := &Description{brain: b, record: found.GetBrain()}
 	if b.Sealed() {
-		d.renewsKeys = renewsModule(module)
-		d.garbledBytes = garbledBytesOf(module)
+		d.renewsKeys = ckks.ModuleRenewsKeys(module)
+		d.garbledBytes = garbled.AnswerBytes(module)
 	}
 	return d, nil
 }
@@ -154,4 +156,10 @@ func (b *Brain) sameName() error {
 	}
 	return fmt.Errorf("%w: Brain %s runs a module named %s", ErrVerification,
 		base.Clean(b.name), b.manifest.Name)
+}
+
+// Brains lists the slots in use.
+func (c *Client) Brains(ctx context.Context) ([]*cerberusv1.Brain, error) {
+	resp, err := c.conn.Brains.ListBrains(ctx, &cerberusv1.ListBrainsRequest{})
+	return resp.GetBrains(), base.WrapRPC("list Brains", err)
 }

@@ -46,9 +46,6 @@ var (
 	// ErrChanged is returned, wrapped in ErrRefused, when a pinned digest or cluster
 	// changed and the change was not accepted.
 	ErrChanged = base.ErrChanged
-	// ErrVersionInUse is returned, wrapped in ErrRefused, when an activation would withdraw a version
-	// that has recent tasks, and the caller has not chosen to.
-	ErrVersionInUse = errors.New("has recent tasks")
 )
 
 // noAnswerError adds [ErrNoAnswer] to an error and keeps its message.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/compileonce"
@@ -129,7 +130,7 @@ func (n *exampleNode) serveHandbook() {
 		{Title: "Laptops", Source: "laptops.md", Text: "Report a stolen laptop to the help desk."},
 	}, library.Options{Name: "handbook"})
 	n.tb.check(err)
-	publish(n.tb, n.node.Admin, c)
+	publishLibrary(n.tb, n.node.Admin, c)
 }
 
 // serveWatchList publishes the sealed list "watch" and returns its author.
@@ -138,8 +139,9 @@ func (n *exampleNode) serveWatchList() abi.Address {
 	_, data := watchList(n.tb, list.Options{
 		Name: "watch", Edition: 1, Key: key, Keys: []list.Column{{Name: "name", Rule: list.Name}},
 	})
-	_, err := n.author.PublishList(n.tb.Context(), bytes.NewReader(data), int64(len(data)),
-		key.Bytes(), client.SealTerms{Anybody: new(uint64(10))})
+	_, err := publish.New(n.author).PublishList(n.tb.Context(), bytes.NewReader(data),
+		int64(len(data)),
+		key.Bytes(), publish.SealTerms{Anybody: new(uint64(10))})
 	n.tb.check(err)
 	return n.author.Address()
 }
@@ -147,8 +149,8 @@ func (n *exampleNode) serveWatchList() abi.Address {
 // serveSealedBrain publishes the sealed Brain "risk" and returns its author.
 func (n *exampleNode) serveSealedBrain() abi.Address {
 	b := blindtest.New(n.tb, blindtest.WithBlock(n.tb))
-	_, err := n.author.PublishSealedBrain(n.tb.Context(), b.Module, b.Model,
-		client.SealTerms{Anybody: new(uint64(2))})
+	_, err := publish.New(n.author).PublishSealedBrain(n.tb.Context(), b.Module, b.Model,
+		publish.SealTerms{Anybody: new(uint64(2))})
 	n.tb.check(err)
 	return n.author.Address()
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -100,7 +101,7 @@ func (r *streamRig) storageLinksNoRows(t *testing.T) {
 func TestStorageOpensNoSecondAnswer(t *testing.T) {
 	slowtest.Heavy(t)
 	r := &sealedRig{brain: blindtest.New(t), memberRig: startMembers(t, 3, 1)}
-	r.seal(t, r.author, r.brain, client.SealTerms{Members: r.members, Anybody: new(uint64(100))})
+	r.seal(t, r.author, r.brain, publish.SealTerms{Members: r.members, Anybody: new(uint64(100))})
 	u := r.asker(t)
 	b := u.open(t, "risk")
 

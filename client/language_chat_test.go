@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/internal/language"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 )
 
@@ -92,7 +93,7 @@ func watch(
 	for _, prompt := range prompts {
 		replies = append(replies, d.say(t, prompt, opts))
 		products, preparations := u.take()
-		views = append(views, view{products, preparations, d.CachedSlots()})
+		views = append(views, view{products, preparations, language.CachedSlots(d.Chat)})
 	}
 	return views, replies
 }
@@ -204,7 +205,7 @@ func editedHistoryTakesFullLength(t *testing.T, r *languageRig) {
 		d.say(t, "first", opts)
 		d.messages[1].Content = edited
 		reply := d.say(t, "second", opts)
-		slots = append(slots, reply.Slots, d.CachedSlots())
+		slots = append(slots, reply.Slots, language.CachedSlots(d.Chat))
 
 		if reply.Truncated {
 			continue

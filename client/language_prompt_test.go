@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/internal/language"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -127,7 +128,7 @@ func strictHidesAFullContext(t *testing.T, r *languageRig) {
 			t.Errorf("%s: %+v in %q", letter, reply, d.messages)
 		}
 		products, preparations := u.take()
-		views[i] = append(views[i], view{products, preparations, d.CachedSlots()})
+		views[i] = append(views[i], view{products, preparations, language.CachedSlots(d.Chat)})
 	}
 	if !reflect.DeepEqual(views[0], views[1]) {
 		t.Error("the node sees that the context is full")

@@ -77,22 +77,3 @@ func (c *Client) publishHeader(
 		return resp.GetLibrary(), err
 	}
 }
-
-// RemoveLibrary takes all versions of a library out of service. The caller must be its author or an
-// admin.
-func (c *Client) RemoveLibrary(ctx context.Context, name string) error {
-	if _, err := c.conn.Connect(ctx, false); err != nil {
-		return err
-	}
-	_, err := c.conn.Libraries.RemoveLibrary(ctx, &cerberusv1.RemoveLibraryRequest{Name: name})
-	return base.WrapRPC("remove library", err)
-}
-
-// Libraries lists the libraries that can be asked, sorted by name.
-func (c *Client) Libraries(ctx context.Context) ([]*cerberusv1.LibraryRecord, error) {
-	resp, err := c.conn.Libraries.ListLibraries(ctx, &cerberusv1.ListLibrariesRequest{})
-	if err != nil {
-		return nil, base.WrapRPC("list libraries", err)
-	}
-	return resp.GetLibraries(), nil
-}

@@ -45,8 +45,8 @@ func manuals(tb testing.TB) []library.Passage {
 	return passages
 }
 
-// publish has the nodes hold a collection.
-func publish(tb testing.TB, by *hosttest.Client, c *library.Collection) {
+// publishLibrary has the nodes hold a collection.
+func publishLibrary(tb testing.TB, by *hosttest.Client, c *library.Collection) {
 	tb.Helper()
 	for i := range c.Header.Blobs() {
 		data, err := c.Blob(i)
@@ -73,7 +73,7 @@ func TestLibraryFromEndToEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	nodes := hosttest.StartCluster(t, time.Now, 2, nil)
-	publish(t, nodes.Node(0).Admin, c)
+	publishLibrary(t, nodes.Node(0).Admin, c)
 	u := newUser(t, nodes.Node(0).URL+","+nodes.Node(1).URL)
 	l, err := u.Library(t.Context(), "manuals", secretly())
 	if err != nil {

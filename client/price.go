@@ -80,21 +80,6 @@ func (b *Brain) order(req *cerberusv1.SubmitTaskRequest) {
 	}
 }
 
-// Cost describes the charge for a question.
-type Cost struct {
-	// Price is the amount in units, and Payer the account that has paid or will pay it. Both are
-	// empty for a free question.
-	Price string `json:"price,omitempty"`
-	Payer string `json:"payer,omitempty"`
-	// Receipt is the number of the cluster's receipt; nil until the payment is settled.
-	Receipt *uint64 `json:"receipt,omitempty"`
-	// Refund explains why the price was refunded; empty if it was not.
-	Refund string `json:"refund,omitempty"`
-	// Lost counts the questions to a seal whose replies were lost on the way. Their member may have
-	// charged them and counted them against the quota, so Price includes them.
-	Lost int `json:"lost,omitempty"`
-}
-
 // costOf returns a task's cost according to the cluster's record.
 func costOf(task *cerberusv1.Task) Cost {
 	c := Cost{Price: base.Clean(task.GetPrice())}
@@ -176,3 +161,12 @@ func (p Payment) limits() voucher.Limits {
 func (c *Client) Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error) {
 	return c.conn.Account(ctx, who)
 }
+
+// Cost describes the charge for a question. It has these fields:
+//
+//	Price   string  // the amount in units; empty for a free question
+//	Payer   string  // the account that has paid or will pay it
+//	Receipt *uint64 // the number of the cluster's receipt; nil until the payment is settled
+//	Refund  string  // why the price was refunded; empty if it was not
+//	Lost    int     // questions to a seal whose replies were lost, and which Price includes
+type Cost = base.Cost

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -21,19 +22,20 @@ func TestPaidQuestion(t *testing.T) {
 		o.Setup, o.Config.Admins = setup, append(o.Config.Admins, self)
 	})
 	node.Install(1, guest(t, hosttest.SquareManifest("square"), honest()))
-	admin, u := openClient(t, node.URL, store), newTrier(t, node.URL)
+	operator, u := openClient(t, node.URL, store), newTrier(t, node.URL)
 	asker := u.Address()
-	if err := admin.SetNetwork(ctx, &cerberusv1.Terms{
+	if err := admin.New(operator).SetNetwork(ctx, &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 100,
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := admin.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
+	if _, err := admin.New(operator).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
 		To: asker[:], Amount: "1",
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := admin.Act(ctx, &typed.SetPrice{Brain: 1, Price: typed.Unit / 20}); err != nil {
+	if _, err := admin.New(operator).Act(ctx,
+		&typed.SetPrice{Brain: 1, Price: typed.Unit / 20}); err != nil {
 		t.Fatal(err)
 	}
 	brain := u.open(t, "square")
@@ -60,7 +62,7 @@ func TestPaidQuestion(t *testing.T) {
 	if err != nil || purse.GetFree() != "0.95" {
 		t.Errorf("the asker has %v, %v", purse, err)
 	}
-	now, err := u.Network(ctx)
+	now, err := admin.New(u.Client).Network(ctx)
 	if err != nil || now.GetBooks().GetHeld() != "0.05" || now.GetPreset() != "shared" {
 		t.Errorf("%v, %v", now, err)
 	}

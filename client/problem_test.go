@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/client/internal/served"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/seal"
@@ -49,24 +50,25 @@ func troubles(t *testing.T) map[string]trouble {
 			return again(c.conn.PinCluster("a", false), c.conn.PinCluster("b", false))
 		}, ErrChanged, map[string]string{"node": "http://node", "old": "a", "new": "b"}},
 		ProblemSetupChanged: {func(_ *testing.T, c *Client) error {
-			return again(c.conn.PinSetup(clusterA, one, false), c.conn.PinSetup(clusterA, abi.Digest{}, false))
+			return again(c.conn.PinSetup(clusterA, one, false),
+				c.conn.PinSetup(clusterA, abi.Digest{}, false))
 		}, ErrChanged, map[string]string{"old": one.String()}},
 		ProblemCertificateChanged: {func(_ *testing.T, c *Client) error {
 			err := again(c.conn.PinNode("https://n", transport.ByAuthority), c.conn.PinNode("https://n", "0x1"))
 			return base.WrapRPC("ask", connect.NewError(connect.CodeUnavailable, fmt.Errorf("dial: %w", err)))
 		}, ErrChanged, map[string]string{"node": "https://n", "old": "authority", "new": "0x1"}},
 		ProblemLibraryChanged: {func(_ *testing.T, c *Client) error {
-			l := &servedTable{client: c, record: libraryRecord{name: "law", author: node, serial: 2}}
-			err := l.pin(false)
-			l.record.serial = 1
-			return again(err, l.pin(false))
+			l := &served.Table{Conn: c.conn, Record: served.Record{Name: "law", Author: node, Serial: 2}}
+			err := l.Pin(false)
+			l.Record.Serial = 1
+			return again(err, l.Pin(false))
 		}, ErrChanged, map[string]string{"library": "law"}},
 		ProblemOneNode: {func(_ *testing.T, c *Client) error {
-			l := &servedTable{client: c, record: libraryRecord{name: "law"}}
-			l.nodes = []*libraryNode{{url: "http://n"}, {}}
-			err := l.pin(false)
-			l.nodes = l.nodes[:1]
-			return again(err, l.pin(false))
+			l := &served.Table{Conn: c.conn, Record: served.Record{Name: "law"}}
+			l.Nodes = []*served.Node{{URL: "http://n"}, {}}
+			err := l.Pin(false)
+			l.Nodes = l.Nodes[:1]
+			return again(err, l.Pin(false))
 		}, ErrRefused, map[string]string{"library": "law", "node": "http://n"}},
 		ProblemSigner: {func(*testing.T, *Client) error {
 			record := new(seal.Signed)
@@ -153,8 +155,7 @@ func outerTroubles() map[string]trouble {
 			return err
 		}, ErrUnreachable, nil},
 		ProblemRefused: {func(t *testing.T, _ *Client) error {
-			_, err := new(statusNode).dial(t).RaiseLevel(t.Context(), 1)
-			return err
+			return raiseLevel(t.Context(), new(statusNode).dial(t))
 		}, ErrRefused, map[string]string{
 			"message": "the node is too old for this", "fix": "Install a newer cerberus there",
 		}},

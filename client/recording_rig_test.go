@@ -17,6 +17,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -92,7 +94,7 @@ func newRecordingRig(t *testing.T) *recordingRig {
 	})
 	r.author = r.userBy(client.Config{Store: r.store, Identity: author})
 
-	err = r.author.SetNetwork(t.Context(), &cerberusv1.Terms{
+	err = admin.New(r.author).SetNetwork(t.Context(), &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 25, OwnerShare: 75,
 	})
 	if err != nil {
@@ -196,7 +198,7 @@ func (r *recording) sell() {
 	r.setQuota(recordingQuota)
 
 	payer := r.client.Address()
-	_, err := r.rig.author.IssueUnits(r.t.Context(),
+	_, err := admin.New(r.rig.author).IssueUnits(r.t.Context(),
 		&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1000"})
 	r.must(err)
 }
@@ -210,18 +212,20 @@ func (r *recording) publish() {
 	brain := blindtest.New(r.t, withSeededSecret(name), plans)
 
 	r.rig.published = append(r.rig.published, name)
-	terms := client.SealTerms{
+	terms := publish.SealTerms{
 		Name: name, Members: r.rig.members[:r.scenario.members],
 		Brain: abi.BrainID(len(r.rig.published)), Price: recordingPrice,
 	}
-	_, err := r.rig.author.PublishSealedBrain(r.t.Context(), brain.Module, brain.Model, terms)
+	_, err := publish.New(r.rig.author).PublishSealedBrain(r.t.Context(), brain.Module, brain.Model,
+		terms)
 	r.must(err)
 }
 
 // setQuota replaces the seal by one with another quota for the buyer.
 func (r *recording) setQuota(quota uint64) {
-	terms := client.SealTerms{Allow: map[abi.Address]uint64{r.client.Address(): quota}}
-	if _, err := r.rig.author.SetSeal(r.t.Context(), r.scenario.seal(), terms); err != nil {
+	terms := publish.SealTerms{Allow: map[abi.Address]uint64{r.client.Address(): quota}}
+	if _, err := publish.New(r.rig.author).SetSeal(r.t.Context(), r.scenario.seal(),
+		terms); err != nil {
 		r.t.Error(err)
 	}
 }

@@ -30,7 +30,7 @@ func (b *Brain) whereTo(ctx context.Context, err error) error {
 	if len(b.regions) == 0 || !errors.As(err, &refused) || refused.Reason != base.WrongRegion {
 		return err
 	}
-	nodes, listErr := b.client.Nodes(ctx)
+	nodes, listErr := b.client.conn.Transport.ListNodes(ctx)
 	if listErr != nil {
 		return err // its own fix is there
 	}

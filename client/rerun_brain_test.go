@@ -18,6 +18,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -231,15 +232,16 @@ func pricedNode(t *testing.T, store client.Store, faulty *atomic.Bool) *hosttest
 		o.Engine, o.Config.Admins = faultyEngine{o.Engine, faulty}, append(o.Config.Admins, self)
 	})
 	node.Install(1, curved(t))
-	admin := openClient(t, node.URL, store)
-	err := admin.SetNetwork(ctx, &cerberusv1.Terms{
+	operator := openClient(t, node.URL, store)
+	err := admin.New(operator).SetNetwork(ctx, &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 100,
 	})
 	if err == nil {
-		_, err = admin.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: self[:], Amount: "1"})
+		_, err = admin.New(operator).IssueUnits(ctx,
+			&cerberusv1.IssueUnitsRequest{To: self[:], Amount: "1"})
 	}
 	if err == nil {
-		_, err = admin.Act(ctx, &typed.SetPrice{Brain: 1, Price: typed.Unit / 20})
+		_, err = admin.New(operator).Act(ctx, &typed.SetPrice{Brain: 1, Price: typed.Unit / 20})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -275,7 +277,7 @@ func TestChangedBit(t *testing.T) {
 		a.GetAttempts() != 2 || len(a.GetVerdicts()) != 1 || a.GetBundleDigest() != nil {
 		t.Errorf("the attestation is %v, want one that is settled at the second attempt", a)
 	}
-	booked, err := u.BookedReceipt(ctx, &cerberusv1.GetReceiptRequest{
+	booked, err := admin.New(u.Client).BookedReceipt(ctx, &cerberusv1.GetReceiptRequest{
 		Which: &cerberusv1.GetReceiptRequest_Task{Task: id},
 	})
 	if got := booked.GetReceipt(); err != nil || got.GetProven() || got.GetAmount() != "0.05" {

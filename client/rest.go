@@ -8,10 +8,11 @@ func (b *Brain) Rest() {
 	for _, d := range b.plans {
 		d.compiled, d.fits = nil, false
 	}
-	if l := b.language; l != nil {
-		l.hidden, l.weights = nil, nil
-	}
 	b.mu.Unlock()
+
+	if b.language != nil {
+		b.language.Rest()
+	}
 	b.again.rest()
 	b.client.keyring.Trim()
 }

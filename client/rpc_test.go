@@ -24,7 +24,7 @@ import (
 // TestNodeIsTooOld: an operator reads in usual words that a node is from before a call was there.
 func TestNodeIsTooOld(t *testing.T) {
 	c := new(statusNode).dial(t)
-	_, err := c.RaiseLevel(t.Context(), 1)
+	err := raiseLevel(t.Context(), c)
 	if !errors.Is(err, ErrRefused) || err.Error() !=
 		"raise the level: the node is too old for this. Install a newer cerberus there" {
 		t.Error(err)
@@ -85,7 +85,8 @@ func (n *statusNode) RetireBrain(
 func (n *statusNode) dial(t *testing.T) *Client {
 	t.Helper()
 	if n.status == nil {
-		n.status = &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)}
+		n.status = &cerberusv1.GetStatusResponse{Ready: true,
+			ClusterId: make([]byte, connection.ClusterIDBytes)}
 	}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(n))
@@ -106,7 +107,7 @@ func TestBrokenCallsAreRepeatedIfHarmless(t *testing.T) {
 		t.Errorf("%d calls, %v", n.calls.Load(), err)
 	}
 	n = &statusNode{before: cutFirst}
-	if err := n.dial(t).Retire(t.Context(), 1); !errors.Is(err, ErrUnreachable) ||
+	if err := retire(t.Context(), n.dial(t)); !errors.Is(err, ErrUnreachable) ||
 		n.calls.Load() != 1 {
 		t.Errorf("%d calls, %v", n.calls.Load(), err)
 	}
@@ -178,7 +179,8 @@ func TestWaitReadyWaits(t *testing.T) {
 // TestCloseEndsConnections: a closed client leaves neither connections nor what serves them.
 func TestCloseEndsConnections(t *testing.T) {
 	n := &statusNode{
-		status: &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)},
+		status: &cerberusv1.GetStatusResponse{Ready: true,
+			ClusterId: make([]byte, connection.ClusterIDBytes)},
 	}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(n))
@@ -204,7 +206,8 @@ func TestCloseEndsConnections(t *testing.T) {
 	case <-time.After(20 * time.Second):
 		t.Error("the connection is still there")
 	}
-	if _, err := c.Nodes(t.Context()); !errors.Is(err, ErrClosed) || errors.Is(err, ErrUnreachable) {
+	if _, err := c.conn.Transport.ListNodes(t.Context()); !errors.Is(err, ErrClosed) ||
+		errors.Is(err, ErrUnreachable) {
 		t.Errorf("%v", err)
 	}
 }
@@ -233,7 +236,8 @@ func TestNothingIsPinnedWithoutACluster(t *testing.T) {
 	if l, err := c.Pins(); err != nil || len(l.Clusters) != 0 {
 		t.Errorf("pinned %v, %v", l, err)
 	}
-	n.status = &cerberusv1.GetStatusResponse{Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes)}
+	n.status = &cerberusv1.GetStatusResponse{Ready: true,
+		ClusterId: make([]byte, connection.ClusterIDBytes)}
 	if _, err := c.Connect(t.Context(), false); err != nil {
 		t.Error(err)
 	}
@@ -273,4 +277,19 @@ func TestNewChecksItsConfiguration(t *testing.T) {
 	if seen[0] != seen[1] {
 		t.Errorf("identities %v", seen)
 	}
+}
+
+// raiseLevel makes a call that a [statusNode] lacks.
+func raiseLevel(ctx context.Context, c *Client) error {
+	_, err := c.conn.Nodes.RaiseLevel(ctx, &cerberusv1.RaiseLevelRequest{Level: 1})
+	return base.WrapRPC("raise the level", err)
+}
+
+// retire makes a call that must not be repeated.
+func retire(ctx context.Context, c *Client) error {
+	if _, err := c.Connect(ctx, false); err != nil {
+		return err
+	}
+	_, err := c.conn.Brains.RetireBrain(ctx, &cerberusv1.RetireBrainRequest{Brain: 1})
+	return base.WrapRPC("retire Brain", err)
 }

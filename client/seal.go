@@ -2,183 +2,83 @@ package client
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strconv"
-	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
-	"github.com/cerberus-host/cerberus/client/internal/members"
-	"github.com/cerberus-host/cerberus/client/internal/retry"
-	"github.com/cerberus-host/cerberus/internal/seal"
-	"github.com/cerberus-host/cerberus/proofs/typed"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/client/internal/connection"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 )
 
 // The kinds of a [Seal].
 const (
-	SealList  = string(seal.List)
-	SealBrain = string(seal.Brain)
+	SealList  = seals.KindList
+	SealBrain = seals.KindBrain
 )
 
 // ErrNoSeal is returned, together with [ErrRefused], when no seal has the given name or number.
-var ErrNoSeal = errors.New("no such seal")
+var ErrNoSeal = seals.ErrNoSeal
 
-// Seal describes a list or Brain whose secret stays with nodes that its author chose. The author
-// has signed all fields but Brain, Price and Bytes, which are the node's unverified claims. Seals
-// are experimental.
-type Seal struct {
-	Name string `json:"name"`
-	// Kind is [SealList] or [SealBrain].
-	Kind   string      `json:"kind"`
-	Author abi.Address `json:"author"`
-	// Serial rises with each change of the seal.
-	Serial uint64 `json:"serial"`
-	// Date is the day of signing, and LastDay the last day on which the seal is valid, in UTC.
-	Date    time.Time `json:"date"`
-	LastDay time.Time `json:"last_day"`
-	// Members are the nodes that hold the secret and count the questions.
-	Members []abi.Address `json:"members"`
-	// Subject is the digest of a list's header or of a Brain's module.
-	Subject abi.Digest `json:"subject"`
-	// Brain is the slot under which questions are booked; 0 if the seal has none.
-	Brain abi.BrainID `json:"brain,omitempty"`
-	// Price is the price of one question, in units; empty if questions are free.
-	Price string `json:"price,omitempty"`
-	// Bytes is the size of the seal's blobs.
-	Bytes int64 `json:"bytes"`
-
-	signed *seal.Signed
-	// keptFor, if not empty, is the name from which a pinned module was followed to this seal.
-	keptFor string
-}
-
-// SealOptions say which seal a client accepts under a name.
-type SealOptions struct {
-	// Author, if not zero, must have signed the seal, and replaces the pinned author. Otherwise the
-	// author is pinned at first use.
-	Author abi.Address
-	// AcceptNew accepts an author or cluster other than the pinned one. A lower serial of the same
-	// author is never accepted.
-	AcceptNew bool
-}
+type (
+	// Seal describes a list or Brain whose secret stays with nodes that its author chose. Seals are
+	// experimental.
+	Seal = seals.Seal
+	// SealOptions say which seal a client accepts under a name.
+	SealOptions = seals.Options
+	// Quota is the unused part of an account's quota for a seal, as the members report it.
+	Quota = seals.Quota
+)
 
 // Seal returns the seal with a name or a slot's number, after it has verified the signature, the
 // cluster and the last day, and compared author and serial with those seen before. It returns
 // [ErrNoSeal] if there is none, also from a node that predates seals.
-func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (_ *Seal, err error) {
-	defer c.conn.Closing(ctx, &err)
-	s, err := c.verifiedSeal(ctx, ref, opts)
-	// During a sale, another call can pin a newer record while this one is on its way.
-	for attempt := 1; errors.Is(err, ErrVerification) && attempt < retry.AttemptsMax; attempt++ {
-		s, err = c.verifiedSeal(ctx, ref, opts)
-	}
-	return s, err
-}
-
-func (c *Client) verifiedSeal(ctx context.Context, ref string, opts SealOptions) (*Seal, error) {
-	conn, err := c.conn.Connect(ctx, opts.AcceptNew)
-	if err != nil {
-		return nil, err
-	}
-	s, err := c.findSeal(ctx, ref)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.signed.Check(conn.Cluster, s.Name, c.conn.Now()); errors.Is(err, seal.ErrExpired) {
-		return nil, members.Expired(s.signed, seal.ErrExpired)
-	} else if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
-	}
-	if err := c.pinSeal(s.signed, opts); err != nil {
-		return nil, err
-	}
-	return s, nil
+func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (*Seal, error) {
+	return seals.Open(ctx, c.conn, ref, opts)
 }
 
 // Seals lists the cluster's seals by name, including expired ones. It verifies their signatures but
 // pins nothing. A node that predates seals has none.
-func (c *Client) Seals(ctx context.Context) ([]*Seal, error) {
-	resp, err := c.conn.Seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{})
-	if connect.CodeOf(err) == connect.CodeUnimplemented {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, base.WrapRPC("list seals", err)
-	}
-	list := make([]*Seal, len(resp.GetSeals()))
-	for i, m := range resp.GetSeals() {
-		if list[i], err = parseSeal(m); err != nil {
-			return nil, err
-		}
-	}
-	return list, nil
+func (c *Client) Seals(ctx context.Context) ([]*Seal, error) { return seals.List(ctx, c.conn) }
+
+// Quota asks the members of a seal for the remainder of this client's quota. It spends nothing, and
+// returns nil if no member responds. The seal must be a result of this client.
+func (c *Client) Quota(ctx context.Context, s *Seal) *Quota {
+	return seals.AskQuota(ctx, c.conn, s)
 }
 
-// findSeal returns the seal with a name or, failing that, with a slot's number. It verifies only
-// the signature and the name.
-func (c *Client) findSeal(ctx context.Context, ref string) (*Seal, error) {
-	missing := noSealError(ref)
-	if !abi.ValidName(ref) {
-		return nil, missing
+// SealVersion returns the version in the module of a sealed Brain, which it fetches unless the
+// store has it. It returns "" for a list, and if the module cannot be read.
+func (c *Client) SealVersion(ctx context.Context, s *Seal) string {
+	if _, manifest := seals.Module(ctx, c.conn, s); manifest != nil {
+		return manifest.Version
 	}
-	resp, err := c.conn.Seals.GetSeal(ctx, &cerberusv1.GetSealRequest{Name: ref})
-	switch refusal := base.WrapRPC("get seal "+ref, err); {
-	case err == nil:
-		s, err := parseSeal(resp.GetSeal())
-		if err == nil && s.Name != ref {
-			return nil, fmt.Errorf("%w: the node sent the seal %q for %q", ErrVerification, s.Name, ref)
-		}
-		return s, err
-	case connect.CodeOf(err) == connect.CodeUnimplemented:
-		return nil, missing
-	case !base.RefusedFor(refusal, "unknown_seal"):
-		return nil, refusal
+	return ""
+}
+
+// ExpiresSoon reports whether a seal is in its last week, or in the last quarter of a short period.
+// If so, it first checks that the cluster has no renewal of it.
+func (c *Client) ExpiresSoon(ctx context.Context, s *Seal) bool {
+	if !s.Signed.ExpiresSoon(c.conn.Now()) {
+		return false
 	}
-	number, err := strconv.ParseUint(ref, 10, 16)
-	if err != nil || number == 0 {
-		return nil, missing
-	}
-	list, err := c.Seals(ctx)
+	newest, err := seals.Find(ctx, c.conn, s.Name)
+	return err != nil || !newest.LastDay.After(s.LastDay)
+}
+
+// SealAuthors returns the pinned authors of seals, by the cluster's id and the seal's name, joined
+// by "/".
+func (c *Client) SealAuthors() (map[string]abi.Address, error) {
+	c.conn.PinsMu.Lock()
+	defer c.conn.PinsMu.Unlock()
+
+	pins, err := connection.ReadTable[seals.Pin](c.conn.Store, connection.SealsFile)
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(list, func(s *Seal) bool { return uint64(s.Brain) == number }); i >= 0 {
-		return list[i], nil
-	}
-	return nil, missing
-}
 
-// noSealError is [ErrNoSeal] for a name or number.
-type noSealError string
-
-func (e noSealError) Error() string {
-	return fmt.Sprintf("no seal is named %q; `cerberus seal show` lists them", string(e))
-}
-
-func (noSealError) Unwrap() []error { return []error{ErrNoSeal, ErrRefused} }
-
-// parseSeal verifies the signature of a seal that a node sent.
-func parseSeal(m *cerberusv1.Seal) (*Seal, error) {
-	signed, err := seal.Parse(m.GetRecord())
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
+	authors := make(map[string]abi.Address)
+	for key, pin := range pins {
+		if !pin.Author.IsZero() {
+			authors[key] = pin.Author
+		}
 	}
-	if m.GetBrain() > abi.BrainsMax {
-		return nil, fmt.Errorf("%w: seal %s has the invalid slot %d", ErrVerification, signed.Name,
-			m.GetBrain())
-	}
-	if _, err := typed.ParseAmount(m.GetPrice()); err != nil && m.GetPrice() != "" {
-		return nil, fmt.Errorf("%w: the price of seal %s: %w", ErrVerification, signed.Name, err)
-	}
-	return &Seal{
-		Name: signed.Name, Kind: string(signed.Kind), Author: signed.Author, Serial: signed.Serial,
-		Date: signed.Date, LastDay: signed.LastDay, Members: slices.Clone(signed.Members),
-		Subject: signed.Subject, Brain: abi.BrainID(m.GetBrain()), Price: m.GetPrice(),
-		Bytes: m.GetBytes(), signed: signed,
-	}, nil
+	return authors, nil
 }

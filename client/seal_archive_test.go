@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 )
 
 func TestArchiveSample(t *testing.T) {
@@ -22,11 +23,11 @@ func TestArchiveSample(t *testing.T) {
 	c := orPanic(client.New(client.Config{Node: "http://127.0.0.1:1", Store: store}))
 	defer c.Close()
 
-	want := client.ArchivedVersion{
+	want := publish.ArchivedVersion{
 		Module: orPanic(abi.ParseDigest("sha256:" + hex)), Seal: "risk", Version: "2027-01",
 		Archived: time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC), ModuleBytes: 3, ModelBytes: 5,
 	}
-	if got := orPanic(c.ArchivedVersions()); len(got) != 1 || got[0] != want {
+	if got := orPanic(publish.New(c).ArchivedVersions()); len(got) != 1 || got[0] != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

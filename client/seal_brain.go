@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
@@ -29,7 +30,7 @@ const sealedPrefix = "sealed-"
 // sealedBrain replaces the model and Plans of a [Brain] that is sealed. It is empty in a
 // [Description].
 type sealedBrain struct {
-	seal *sealRef
+	seal *seals.Ref
 	// oneNode, twoSigners and signers are those of [OpenOptions].
 	oneNode, twoSigners bool
 	signers             members.Signers
@@ -94,8 +95,8 @@ func (c *Client) findAny(
 		f, err := c.lookUp(ctx, name, pin)
 		if err == nil {
 			// The two differ if name is a number.
-			return f, nil, cmp.Or(c.refuseUnsealed(name, opts.AcceptNew),
-				c.refuseUnsealed(f.GetBrain().GetName(), opts.AcceptNew))
+			return f, nil, cmp.Or(seals.RefuseUnsealed(c.conn, name, opts.AcceptNew),
+				seals.RefuseUnsealed(c.conn, f.GetBrain().GetName(), opts.AcceptNew))
 		}
 		if !errors.Is(err, ErrRefused) {
 			return nil, nil, err
@@ -115,13 +116,13 @@ func (c *Client) findAny(
 	case s.Kind != SealBrain:
 		return nil, nil, fmt.Errorf("%w: %s %w", ErrUsage, s.Name, wording.ErrSealedList)
 	case pin != nil && *pin != s.Subject:
-		kept := c.findVersion(ctx, s, *pin, signers)
+		kept := seals.FindVersion(ctx, c.conn, s, *pin, signers)
 		if kept == nil {
 			return nil, nil, fmt.Errorf("%w: Brain %s runs %s, %w %s, which its author no longer offers",
 				ErrRefused, s.Name, s.Subject, ErrNotPinned, pin)
 		}
 		c.noticeKeptSeal(ctx, s, kept)
-		kept.keptFor = s.Name
+		kept.KeptFor = s.Name
 		s = kept
 	}
 	record := &cerberusv1.Brain{Number: uint32(s.Brain), Name: s.Name, Price: s.Price}
@@ -134,17 +135,17 @@ func (b *Brain) openSealed(
 	ctx context.Context, name string, s *Seal, opts OpenOptions, pinned bool, ahead *preload,
 ) (*Brain, error) {
 	b.sealed = &sealedBrain{
-		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
+		seal: seals.NewRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
 		options:    ckks.Options{NoLongBlocks: opts.NoLongBlocks, LimitKeyUse: opts.LimitKeyUse},
 		twoSigners: opts.TwoSigners, signers: slices.Clone(opts.Signers),
-		history: &memberHistory{client: b.client, name: cmp.Or(s.keptFor, s.Name)},
+		history: &memberHistory{client: b.client, name: cmp.Or(s.KeptFor, s.Name)},
 	}
-	b.sealed.history.note(ctx, s.signed)
-	if err := b.sealed.signers.Check(s.signed); err != nil {
+	b.sealed.history.note(ctx, s.Signed)
+	if err := b.sealed.signers.Check(s.Signed); err != nil {
 		return nil, err
 	}
 	if opts.TwoSigners && !opts.OneNode && len(s.Members) == 1 {
-		return nil, b.checkAlone(s.signed)
+		return nil, b.checkAlone(s.Signed)
 	}
 	if b.shareable {
 		return nil, b.unlessSealed("its members sign its answers, so there is no proof to pass on; " +
@@ -235,4 +236,22 @@ func (b *Brain) fidelity() string {
 // largestErrors returns the largest error that any protocol states for each output.
 func (b *Brain) largestErrors() map[string]float64 {
 	return b.sealed.plans.LargestErrors(b.analysis())
+}
+
+// QuestionsMin returns the fewest questions that one call counts and costs. It exceeds 1 only for
+// the largest sealed forests, which answer nothing smaller than a block.
+func (b *Brain) QuestionsMin() int {
+	if b.sealed == nil || b.sealed.onlyGarbles() {
+		return 1
+	}
+	least, _ := b.sealed.plans.CallSize()
+	return least
+}
+
+// Seal returns the newest known seal of a Brain, or nil if the Brain is public.
+func (b *Brain) Seal() *Seal {
+	if b.sealed == nil {
+		return nil
+	}
+	return b.sealed.seal.Load()
 }

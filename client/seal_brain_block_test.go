@@ -13,6 +13,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -77,7 +79,7 @@ func askBlocks(
 
 // sealBlocks seals a Brain with blocks, and opens it for a new user with that quota.
 func (r *sealedRig) sealBlocks(
-	t *testing.T, terms client.SealTerms, quota uint64, changes ...func(*blindtest.Brain),
+	t *testing.T, terms publish.SealTerms, quota uint64, changes ...func(*blindtest.Brain),
 ) (*user, *client.Brain) {
 	t.Helper()
 	u := r.asker(t)
@@ -87,7 +89,7 @@ func (r *sealedRig) sealBlocks(
 }
 
 func (r *sealedRig) answersBlocks(t *testing.T) {
-	u, b := r.sealBlocks(t, client.SealTerms{Name: "blocks"}, 1000)
+	u, b := r.sealBlocks(t, publish.SealTerms{Name: "blocks"}, 1000)
 	for rows, want := range map[int][]uint32{
 		1: {0}, 7: make([]uint32, 7), 16: {16}, 64: {64}, 65: {49, 16}, 150: {64, 64, 22},
 	} {
@@ -103,13 +105,13 @@ func (r *sealedRig) answersBlocks(t *testing.T) {
 		t.Errorf("old members get the calls %v; %v", calls, err)
 	}
 	only := func(b *blindtest.Brain) { b.Face = nil }
-	u, b = r.sealBlocks(t, client.SealTerms{Name: "only"}, 100, only)
+	u, b = r.sealBlocks(t, publish.SealTerms{Name: "only"}, 100, only)
 	_, calls, err := askBlocks(t.Context(), t, u, b, 1)
 	if err != nil || !slices.Equal(calls, []uint32{1}) {
 		t.Errorf("without a Plan for one row, the calls are %v; %v", calls, err)
 	}
 	// Each member has 65 questions. The last one of the first must not shorten later blocks.
-	u, b = r.sealBlocks(t, client.SealTerms{Name: "odd"}, 130, only)
+	u, b = r.sealBlocks(t, publish.SealTerms{Name: "odd"}, 130, only)
 	_, calls, err = askBlocks(t.Context(), t, u, b, 130)
 	if err != nil || !slices.Equal(calls, []uint32{64, 1, 64, 1}) {
 		t.Errorf("after a short block, the calls are %v; %v", calls, err)
@@ -118,7 +120,7 @@ func (r *sealedRig) answersBlocks(t *testing.T) {
 
 // quotaEndsInBlocks gives each member a share of 35 questions. All 70 are answered.
 func (r *sealedRig) quotaEndsInBlocks(t *testing.T) {
-	u, b := r.sealBlocks(t, client.SealTerms{Name: "ends"}, 70)
+	u, b := r.sealBlocks(t, publish.SealTerms{Name: "ends"}, 70)
 	results, calls, err := askBlocks(t.Context(), t, u, b, 76)
 	if len(results) != 70 || !errors.Is(err, client.ErrNotAsked) || calls[0] != 35 {
 		t.Errorf("%d rows were answered in the calls %v; %v", len(results), calls, err)
@@ -127,7 +129,7 @@ func (r *sealedRig) quotaEndsInBlocks(t *testing.T) {
 
 // blocksKeepTheirAnswers cancels a table at its second block.
 func (r *sealedRig) blocksKeepTheirAnswers(t *testing.T) {
-	u, b := r.sealBlocks(t, client.SealTerms{Name: "canceled"}, 1000)
+	u, b := r.sealBlocks(t, publish.SealTerms{Name: "canceled"}, 1000)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	runs := 0
@@ -144,7 +146,7 @@ func (r *sealedRig) blocksKeepTheirAnswers(t *testing.T) {
 
 // blocksLookAlike compares the calls for valid, refused and extreme rows.
 func (r *sealedRig) blocksLookAlike(t *testing.T) {
-	u, b := r.sealBlocks(t, client.SealTerms{Name: "alike"}, 1000)
+	u, b := r.sealBlocks(t, publish.SealTerms{Name: "alike"}, 1000)
 	u.KeepKeys(true) // The fourth table would use up a key, whatever its rows.
 	trail := func(x func(int) float64) (times []string) {
 		table, began := blockTable(t, b, 80, x), u.ticks.reach(0)
@@ -168,11 +170,11 @@ func (r *sealedRig) blocksLookAlike(t *testing.T) {
 // blocksHaveThePriceOfRows runs after hasPrice. At a price of 1 the default credit covers 16 rows.
 func (r *sealedRig) blocksHaveThePriceOfRows(t *testing.T) {
 	for i, price := range []string{"1", "0.125"} {
-		u, b := r.sealBlocks(t, client.SealTerms{
+		u, b := r.sealBlocks(t, publish.SealTerms{
 			Name: fmt.Sprint("priced", i), Brain: abi.BrainID(8 + i), Price: price,
 		}, 1000)
 		payer, total := u.Address(), []string{"48", "6"}[i]
-		_, err := r.author.IssueUnits(t.Context(),
+		_, err := admin.New(r.author).IssueUnits(t.Context(),
 			&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: total})
 		if err == nil {
 			b, err = b.Paying(client.Payment{MaxPrice: price, MaxTotal: total})
@@ -204,7 +206,7 @@ func refuseBlocks(u *user, refuse func(*cerberusv1.RunRequest) api.Reason) {
 // blockNeedsItsSigner has the first of two members fail. The other one could answer, but no member
 // could sign that.
 func (r *sealedRig) blockNeedsItsSigner(t *testing.T) {
-	u, b := r.sealBlocks(t, client.SealTerms{Name: "unsigned"}, 1000)
+	u, b := r.sealBlocks(t, publish.SealTerms{Name: "unsigned"}, 1000)
 	refuseBlocks(u, func(*cerberusv1.RunRequest) api.Reason { return api.SealedBrainFailed })
 	_, calls, err := askBlocks(t.Context(), t, u, b, 64)
 	if len(calls) != 1 || !errors.Is(err, client.ErrNotAsked) ||
@@ -216,9 +218,9 @@ func (r *sealedRig) blockNeedsItsSigner(t *testing.T) {
 // memberShortensBlocks has members that accept the voucher for a whole block, and then claim to
 // have quota for 16 rows only.
 func (r *sealedRig) memberShortensBlocks(t *testing.T) {
-	u, b := r.sealBlocks(t, client.SealTerms{Name: "short", Brain: 11, Price: "0.01"}, 10000)
+	u, b := r.sealBlocks(t, publish.SealTerms{Name: "short", Brain: 11, Price: "0.01"}, 10000)
 	payer, budget, lied := u.Address(), &takenBudget{limit: 1 << 60}, false
-	_, err := r.author.IssueUnits(t.Context(),
+	_, err := admin.New(r.author).IssueUnits(t.Context(),
 		&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "99"})
 	if err == nil {
 		b, err = b.Paying(client.Payment{MaxPrice: "0.01", Budget: budget})

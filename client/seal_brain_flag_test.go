@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -62,8 +63,8 @@ func flagged(t *testing.T) (module, model []byte) {
 func TestRangeFlagWithholdsTheAnswer(t *testing.T) {
 	r, ctx := startMembers(t, 1, 1), t.Context()
 	module, model := flagged(t)
-	terms := client.SealTerms{Members: r.members, Anybody: new(uint64(3))}
-	if _, err := r.author.PublishSealedBrain(ctx, module, model, terms); err != nil {
+	terms := publish.SealTerms{Members: r.members, Anybody: new(uint64(3))}
+	if _, err := publish.New(r.author).PublishSealedBrain(ctx, module, model, terms); err != nil {
 		t.Fatal(err)
 	}
 	u := newUser(t, "http://"+r.cluster.Endpoint(0))

@@ -17,6 +17,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal"
@@ -56,7 +58,7 @@ func TestSealedBrain(t *testing.T) {
 		o.Config.SealsOf = append(o.Config.SealsOf, second)
 	})
 	r.second = r.userBy(client.Config{Store: store})
-	r.seal(t, r.author, r.brain, client.SealTerms{Members: r.members, Anybody: new(uint64(1000))})
+	r.seal(t, r.author, r.brain, publish.SealTerms{Members: r.members, Anybody: new(uint64(1000))})
 	for _, test := range []struct {
 		name string
 		run  func(*testing.T)
@@ -86,10 +88,11 @@ func TestSealedBrain(t *testing.T) {
 }
 
 func (*sealedRig) seal(
-	t *testing.T, by *client.Client, b *blindtest.Brain, terms client.SealTerms,
+	t *testing.T, by *client.Client, b *blindtest.Brain, terms publish.SealTerms,
 ) {
 	t.Helper()
-	if _, err := by.PublishSealedBrain(t.Context(), b.Module, b.Model, terms); err != nil {
+	if _, err := publish.New(by).PublishSealedBrain(t.Context(), b.Module, b.Model,
+		terms); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -129,7 +132,7 @@ func (r *sealedRig) answers(t *testing.T) {
 		t.Errorf("a settled label has the notices %q, and an open one %q", got.Notices, tie.Notices)
 	}
 	r.seal(t, r.author, blindtest.New(t),
-		client.SealTerms{Name: "alone", Members: r.members[:1], Anybody: new(uint64(1))})
+		publish.SealTerms{Name: "alone", Members: r.members[:1], Anybody: new(uint64(1))})
 	if a := ask(t, u, "alone", `{"x": 1}`).Attestation; a.String() != "the word of 1 member" {
 		t.Errorf("a seal with one member gives %v", a)
 	}
@@ -141,7 +144,7 @@ func (r *sealedRig) addsDeclaredError(t *testing.T) {
 	const declared = 0.1 // 25,000 millionths of the output's bound, which is 4
 	bounded := blindtest.New(t, func(b *blindtest.Brain) { b.Manifest.Outputs[0].ErrorPPM = 25_000 })
 	r.seal(t, r.author, bounded,
-		client.SealTerms{Name: "bounded", Members: r.members[:1], Anybody: new(uint64(1))})
+		publish.SealTerms{Name: "bounded", Members: r.members[:1], Anybody: new(uint64(1))})
 	u := r.asker(t)
 	base := ask(t, u, "risk", `{"x": 0.1}`).Precision
 	got := ask(t, u, "bounded", `{"x": 0.1}`).Precision
@@ -181,7 +184,7 @@ func (r *sealedRig) refusesOptions(t *testing.T) {
 
 func (r *sealedRig) checksFace(t *testing.T) {
 	wrong := blindtest.New(t, func(b *blindtest.Brain) { b.Face.Outputs[0].Level = 1 })
-	r.seal(t, r.author, wrong, client.SealTerms{Name: "wrong", Members: r.members[:1]})
+	r.seal(t, r.author, wrong, publish.SealTerms{Name: "wrong", Members: r.members[:1]})
 	u := r.asker(t)
 	if _, err := u.Open(t.Context(), "wrong", client.OpenOptions{}); !errors.Is(err, blind.ErrShape) {
 		t.Errorf("an output that cannot be blinded: %v", err)
@@ -200,7 +203,7 @@ func (r *sealedRig) checksFace(t *testing.T) {
 }
 
 func (r *sealedRig) hasOwnKeys(t *testing.T) {
-	terms := client.SealTerms{Name: "copy", Members: r.members, Anybody: new(uint64(10))}
+	terms := publish.SealTerms{Name: "copy", Members: r.members, Anybody: new(uint64(10))}
 	r.seal(t, r.second, r.brain, terms)
 	terms.Name = "retrained"
 	r.seal(t, r.author, blindtest.New(t), terms)
@@ -328,7 +331,7 @@ func notAsked(t *testing.T, b *client.Brain, reason string) string {
 
 func (r *sealedRig) quotaAndPins(t *testing.T) {
 	u, ctx := r.asker(t), t.Context()
-	terms := client.SealTerms{
+	terms := publish.SealTerms{
 		Name: "few", Members: r.members, Allow: map[abi.Address]uint64{u.Address(): 2},
 	}
 	r.seal(t, r.author, blindtest.New(t), terms)
@@ -339,7 +342,8 @@ func (r *sealedRig) quotaAndPins(t *testing.T) {
 
 	// A Brain that is open follows new terms, but not another module.
 	terms.Allow[u.Address()] = 3
-	if _, err := r.author.SetSeal(ctx, "few", client.SealTerms{Allow: terms.Allow}); err != nil {
+	if _, err := publish.New(r.author).SetSeal(ctx, "few",
+		publish.SealTerms{Allow: terms.Allow}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := b.Ask(ctx, []byte(`{"x": 1}`)); err != nil {
@@ -367,7 +371,7 @@ func (r *sealedRig) quotaAndPins(t *testing.T) {
 
 func (r *sealedRig) losesMember(t *testing.T) {
 	brain, u := blindtest.New(t), r.asker(t)
-	terms := client.SealTerms{Name: "shrunk", Members: r.members, Anybody: new(uint64(10))}
+	terms := publish.SealTerms{Name: "shrunk", Members: r.members, Anybody: new(uint64(10))}
 	r.seal(t, r.author, brain, terms)
 	before := u.open(t, "shrunk")
 	// The member that leaves is the one that the client calls first.
@@ -384,17 +388,17 @@ func (r *sealedRig) losesMember(t *testing.T) {
 // hasPrice asks by the Brain's number. The second member's signature costs nothing.
 func (r *sealedRig) hasPrice(t *testing.T) {
 	u, request := r.asker(t), []byte(`{"x": 1}`)
-	err := r.author.SetNetwork(t.Context(), &cerberusv1.Terms{
+	err := admin.New(r.author).SetNetwork(t.Context(), &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 25, OwnerShare: 75,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.seal(t, r.author, blindtest.New(t), client.SealTerms{
+	r.seal(t, r.author, blindtest.New(t), publish.SealTerms{
 		Name: "sold", Members: r.members, Anybody: new(uint64(10)), Brain: 7, Price: "0.25",
 	})
 	payer := u.Address()
-	_, err = r.author.IssueUnits(t.Context(),
+	_, err = admin.New(r.author).IssueUnits(t.Context(),
 		&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1"})
 	if err != nil {
 		t.Fatal(err)

@@ -56,7 +56,7 @@ func (c *Client) VerifyCertificate(
 		return nil, certificateError(err)
 	}
 	cert := &Certificate{
-		Selection: selectionOf(r), Request: r.ID(), Requester: r.Requester, proven: proven,
+		Selection: SelectionOf(r), Request: r.ID(), Requester: r.Requester, proven: proven,
 	}
 	if cert.Model, err = c.LoadCommitted(ctx, proven.Subject.Module, r.Author); err != nil {
 		return nil, err
@@ -136,7 +136,8 @@ func (c *Certificate) tolerances() map[string]float64 {
 	return bounds
 }
 
-func selectionOf(r *certificate.Request) Selection {
+// SelectionOf returns the rows that a request for a certificate names.
+func SelectionOf(r *certificate.Request) Selection {
 	s := Selection{TableRows: int(r.TableRows), Sampled: r.Sampled}
 	for _, row := range r.Rows {
 		s.Rows = append(s.Rows, row.Number)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -32,7 +33,8 @@ func TestCertificates(t *testing.T) {
 	_, err := buyer.LoadCommitted(ctx, b.Module, a.Address())
 	wantSealError(t, err, client.ErrRefused, "import the model again")
 	b = blindtest.New(t, blindtest.WithForest(t), certificatetest.WithCommitment(t))
-	orPanic(a.PublishSealedBrain(ctx, b.Module, b.Model, client.SealTerms{Members: r.members}))
+	orPanic(publish.New(a.Client).PublishSealedBrain(ctx, b.Module, b.Model,
+		publish.SealTerms{Members: r.members}))
 
 	row := func(key float64) [][]byte { return [][]byte{fmt.Appendf(nil, `{"x": %v}`, key*0x1p-32)} }
 	model := orPanic(buyer.OpenCommitted(ctx, "risk", client.SealOptions{}))
@@ -45,12 +47,13 @@ func TestCertificates(t *testing.T) {
 		t.Error("the row can still serve as a control")
 	}
 	retireAsAfterAnUpgrade(t, a, b, buyer.Address())
-	file := orPanic(a.Prove(ctx, request, client.ProveOptions{Confirm: func(j client.ProofJob) error {
-		if !j.Customer {
-			t.Error("the buyer of the retired version is not known as a customer")
-		}
-		return nil
-	}}))
+	file := orPanic(publish.New(a.Client).Prove(ctx, request,
+		publish.ProveOptions{Confirm: func(j publish.ProofJob) error {
+			if !j.Customer {
+				t.Error("the buyer of the retired version is not known as a customer")
+			}
+			return nil
+		}}))
 	cert := orPanic(auditor.VerifyCertificate(ctx, file, buyer.Address()))
 	got, _ := orPanic(cert.Answers(ctx, row(40)))[0].Answer.Get("score")
 	want := math.Ldexp(float64(forest.Score(blindtest.Forest().Trees, []uint64{40}, 0)), -forest.Frac)
@@ -86,7 +89,7 @@ func testDishonestRequests(
 	prove := func(by *client.Client, module, keys []byte) ([]byte, error) {
 		honest.Module = abi.SumDigest(module)
 		r := orPanic(certificate.NewRequest(honest.Header, honest.Rows, keys, by.SigningKey()))
-		return a.Prove(t.Context(), r.Encode(), client.ProveOptions{})
+		return publish.New(a.Client).Prove(t.Context(), r.Encode(), publish.ProveOptions{})
 	}
 	_, err := other.VerifyCertificate(t.Context(), orPanic(prove(a.Client, b.Module, keys)),
 		a.Address())
@@ -117,22 +120,26 @@ func retireAsAfterAnUpgrade(t *testing.T, a *sealAuthor, b *blindtest.Brain, buy
 		}
 	}
 
-	orPanic(a.SetSeal(ctx, "risk", client.SealTerms{Allow: map[abi.Address]uint64{buyer: 1}}))
+	orPanic(publish.New(a.Client).SetSeal(ctx, "risk",
+		publish.SealTerms{Allow: map[abi.Address]uint64{buyer: 1}}))
 	removeAll("seals/archive")
 	removeAll("cache/blobs")
 
 	next, draft := blindtest.New(t), blindtest.New(t, blindtest.WithForest(t))
-	orPanic(a.PublishSealedBrain(ctx, next.Module, next.Model, client.SealTerms{}))
-	orPanic(a.PublishSealedBrain(ctx, draft.Module, draft.Model, client.SealTerms{NoArchive: true}))
-	orPanic(a.RemoveSeal(ctx, "risk"))
+	orPanic(publish.New(a.Client).PublishSealedBrain(ctx, next.Module, next.Model,
+		publish.SealTerms{}))
+	orPanic(publish.New(a.Client).PublishSealedBrain(ctx, draft.Module, draft.Model,
+		publish.SealTerms{NoArchive: true}))
+	orPanic(publish.New(a.Client).RemoveSeal(ctx, "risk"))
 	removeAll("cache/blobs")
 
-	if versions := orPanic(a.ArchivedVersions()); len(versions) != 2 {
+	if versions := orPanic(publish.New(a.Client).ArchivedVersions()); len(versions) != 2 {
 		t.Errorf("the archive has %+v, want the first two versions", versions)
 	}
-	a.check(a.ForgetVersion(abi.SumDigest(next.Module)))
+	a.check(publish.New(a.Client).ForgetVersion(abi.SumDigest(next.Module)))
 
-	versions, files := orPanic(a.ArchivedVersions()), orPanic(a.store.List("seals/archive"))
+	versions, files := orPanic(publish.New(a.Client).ArchivedVersions()),
+		orPanic(a.store.List("seals/archive"))
 	if len(files) != 3 || len(versions) != 1 || versions[0].ModelBytes != int64(len(b.Model)) ||
 		!bytes.Equal(orPanic(a.store.Read(versions[0].File())), b.Module) {
 		t.Fatalf("the archive has %+v in %q, want only the first version", versions, files)

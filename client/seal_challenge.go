@@ -57,7 +57,7 @@ func (c *Client) OpenCommitted(
 		if err == nil && s.Kind != SealBrain {
 			err = fmt.Errorf("%w: %s %w", ErrUsage, s.Name, wording.ErrSealedList)
 		} else if err == nil && pin == nil {
-			pin, err = &s.Subject, c.conn.PinModule(s.signed.Cluster, name, s.Subject, opts.AcceptNew)
+			pin, err = &s.Subject, c.conn.PinModule(s.Signed.Cluster, name, s.Subject, opts.AcceptNew)
 		}
 		if err != nil {
 			return nil, err
@@ -90,7 +90,7 @@ func (c *Client) LoadCommitted(
 	}
 	c.event(ctx, Event{Phase: "compile module"})
 	if b.sandbox, err = c.sandbox.Load(ctx, module); err != nil {
-		return nil, sandboxError("load module", err)
+		return nil, base.SandboxError("load module", err)
 	}
 	return &CommittedModel{localBrain: b, Author: author, brain: b, subject: subject}, nil
 }
@@ -223,4 +223,26 @@ func (c *Client) circuitKeys(ctx context.Context, circuit *certificate.Circuit) 
 		return nil, err
 	}
 	return keys, c.conn.Store.Write(name, slices.Concat(sign(keys), keys))
+}
+
+// Prover checks a request against the author's model file, and returns its prover.
+func (m *CommittedModel) Prover(
+	ctx context.Context, r *certificate.Request, file []byte,
+) (*certificate.Prover, error) {
+	if !abi.SumDigest(file).Equal(m.Manifest().Model.Digest) {
+		return nil, fmt.Errorf("%w: the module %s was built with another model", ErrUsage, m.Name())
+	}
+
+	program, err := m.brain.sandbox.RunInfer(ctx, nil)
+	if err != nil {
+		return nil, base.SandboxError("run infer", err)
+	}
+	model, err := certificate.NewModel(m.Manifest(), program, file)
+	if err != nil {
+		return nil, err
+	}
+
+	m.brain.client.event(ctx, Event{Phase: "check the request's key"})
+	prover, err := certificate.NewProver(m.subject, model, r)
+	return prover, certificateError(err)
 }

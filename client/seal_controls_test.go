@@ -18,6 +18,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
@@ -119,7 +120,7 @@ func (r *streamRig) quotaShrinks(t *testing.T) {
 		u, y := r.sell(t, 1, "0.01", 1e6), new(tally)
 		u.AllowAnyControls()
 		u.beforeCall(func() {
-			r.set(t, u.terms.Name, client.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 40}})
+			r.set(t, u.terms.Name, publish.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 40}})
 		})
 		table := y.stream(t, 64, blockX)
 		table.Journal, table.Controls = "run", controls

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -30,8 +31,8 @@ func TestSealFaults(t *testing.T) {
 	r := &faultRig{listRig: &listRig{memberRig: startMembers(t, 1, 1)}}
 	r.publish(t, "watch", 1, list.Name, 100)
 	brain := blindtest.New(t)
-	_, err := r.author.PublishSealedBrain(t.Context(), brain.Module, brain.Model,
-		client.SealTerms{Anybody: new(uint64(100))})
+	_, err := publish.New(r.author).PublishSealedBrain(t.Context(), brain.Module, brain.Model,
+		publish.SealTerms{Anybody: new(uint64(100))})
 	if err == nil {
 		r.seals, err = r.author.Seals(t.Context())
 	}
@@ -50,7 +51,7 @@ func (r *faultRig) sealAgain(
 	t *testing.T, s *client.Seal, change func(*seal.Record),
 ) (*seal.Signed, []byte) {
 	t.Helper()
-	signed, envelope, err := r.author.SealAgain(s, change)
+	signed, envelope, err := sealAgain(t, r.author, s, change)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +130,7 @@ func (r *faultRig) otherEnvelope(t *testing.T) {
 	for _, s := range r.seals {
 		_, envelope := r.sealAgain(t, s, func(*seal.Record) {})
 		signed, _ := r.sealAgain(t, s, func(record *seal.Record) { record.Serial = 2 })
-		if err := r.author.PublishWithEnvelope(t.Context(), signed, envelope, func() {}); err != nil {
+		if err := publishWithEnvelope(t, r.author, signed, envelope, func() {}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -144,14 +145,14 @@ func (r *faultRig) changedEnvelope(t *testing.T) {
 		signed, envelope := r.sealAgain(t, s, third)
 		_, other := r.sealAgain(t, s, third)
 		replace := func() { replaceStoredFile(t, r.dirs[0], envelope, other) }
-		if err := r.author.PublishWithEnvelope(t.Context(), signed, envelope, replace); err != nil {
+		if err := publishWithEnvelope(t, r.author, signed, envelope, replace); err != nil {
 			t.Fatal(err)
 		}
 	}
 	r.neitherAnswers(t, "holders_away", "envelope is missing or damaged")
 
 	// The fix that the error names works.
-	if _, err := r.author.SetSeal(t.Context(), "watch", client.SealTerms{}); err != nil {
+	if _, err := publish.New(r.author).SetSeal(t.Context(), "watch", publish.SealTerms{}); err != nil {
 		t.Fatal(err)
 	}
 	expectAnswers(t, screen(t, openList(t, r.user(), "watch", client.ListOptions{}), acme), acmeFound)

@@ -3,84 +3,33 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/members"
-	"github.com/cerberus-host/cerberus/client/internal/retry"
-	"github.com/cerberus-host/cerberus/client/internal/voucher"
-	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 )
 
-// A sealRef holds the newest known seal of one author for one module or list. Authors replace a
-// seal whenever they sell, renew or change the members. It is safe for concurrent use.
-type sealRef struct {
-	atomic.Pointer[Seal]
-
-	// name is that of the first seal. A pinned Brain can follow its module to another one.
-	name string
-	// fetching keeps an older record from overwriting a newer one.
-	fetching ctxmutex.Mutex
-}
-
-func newSealRef(s *Seal) *sealRef {
-	r := &sealRef{name: s.Name, fetching: ctxmutex.New()}
-	r.Store(s)
-	return r
-}
-
-// refresh fetches the current seal of the same name. It reports whether that name is known to offer
-// the module or list no longer.
-func (r *sealRef) refresh(ctx context.Context, c *Client) (withdrawn bool) {
-	if r.fetching.LockContext(ctx) != nil {
-		return false
-	}
-	defer r.fetching.Unlock()
-	old := r.Load()
-	s, err := c.Seal(ctx, old.Name, SealOptions{Author: old.Author})
-	if err != nil || s.Kind != old.Kind || s.Subject != old.Subject {
-		return err == nil || errors.Is(err, ErrNoSeal)
-	}
-	r.CompareAndSwap(old, s)
-	return false
-}
-
-// returnToFirstName reports whether the reference had left its first name, and has now returned
-// because the author offers the module there again. The other name may give the client no quota.
-func (r *sealRef) returnToFirstName(ctx context.Context, c *Client) bool {
-	followed := r.Load()
-	if followed.Name == r.name {
-		return false
-	}
-
-	s, err := c.Seal(ctx, r.name, SealOptions{Author: followed.Author})
-	if err != nil || s.Kind != followed.Kind || s.Subject != followed.Subject {
-		return false
-	}
-	return r.CompareAndSwap(followed, s)
-}
-
-// A sealSource implements [members.Seal] for one list or stream. It shares the reference of its
+// A sealSource implements [members.Seal] for one stream. It shares the reference of its
 // Brain, until it follows the module to another name.
 type sealSource struct {
 	client *Client
-	ref    atomic.Pointer[sealRef]
-	// brain is nil for a list.
-	brain *sealedBrain
+	ref    atomic.Pointer[seals.Ref]
+	brain  *sealedBrain
 }
 
-func (c *Client) newSealSource(ref *sealRef) *sealSource {
+func (c *Client) newSealSource(ref *seals.Ref) *sealSource {
 	s := &sealSource{client: c}
 	s.ref.Store(ref)
 	return s
 }
 
-func (s *sealSource) Terms() members.Terms {
-	newest := s.ref.Load().Load()
-	return members.Terms{Record: newest.signed, Brain: newest.Brain, Price: newest.Price}
-}
+func (s *sealSource) Terms() members.Terms { return s.ref.Load().Terms() }
 
 func (s *sealSource) Refresh(ctx context.Context) {
-	s.ref.Load().refresh(ctx, s.client)
+	s.ref.Load().Refresh(ctx, s.client.conn)
 	s.noteMembers(ctx)
 }
 
@@ -97,43 +46,44 @@ func (s *sealSource) renew(ctx context.Context, begun bool) {
 	defer s.noteMembers(ctx)
 
 	ref, pinned := s.ref.Load(), s.brain.pinned
-	if pinned && ref.returnToFirstName(ctx, s.client) {
+	if pinned && ref.ReturnToFirstName(ctx, s.client.conn) {
 		return
 	}
 
-	withdrawn := ref.refresh(ctx, s.client)
+	withdrawn := ref.Refresh(ctx, s.client.conn)
 	if !withdrawn || !pinned && !begun {
 		return
 	}
 
 	old := ref.Load()
-	switch kept := s.client.findVersion(ctx, old, old.Subject, s.brain.signers); {
+	switch kept := seals.FindVersion(ctx, s.client.conn, old, old.Subject, s.brain.signers); {
 	case kept == nil:
 	case pinned:
 		ref.Store(kept)
-		if active, err := s.client.Seal(ctx, ref.name, SealOptions{Author: kept.Author}); err == nil {
+		if active, err := s.client.Seal(ctx, ref.Name, SealOptions{Author: kept.Author}); err == nil {
 			s.client.noticeKeptSeal(ctx, active, kept)
 		}
 	default:
-		s.ref.Store(newSealRef(kept))
+		s.ref.Store(seals.NewRef(kept))
 	}
 }
 
-// membersConfig returns the dependencies of calls to the members of a seal.
-func (c *Client) membersConfig(s *sealSource, w *voucher.Wallet) members.Config {
-	link := c.conn.Transport.Link
-	cfg := members.Config{
-		Env: &c.conn.Env, Link: link, Policy: retry.Patient(link.Timeout), Dial: c.conn.Transport.DialMember,
-		Seal: s, Wallet: w,
+// adviseOnVersion rewrites the error for a seal whose module differs from the pinned one. Unlike a
+// public Brain, a seal has only one module, so the pinned one is available only under another name.
+func (c *Client) adviseOnVersion(ctx context.Context, s *Seal, err error) error {
+	p, _ := errors.AsType[Problem](err)
+	old, invalid := abi.ParseDigest(p.Values["old"])
+	if p.Code != ProblemBrainChanged || invalid != nil {
+		return err
 	}
-	if id := c.conn.Transport.ID(); id != nil {
-		cfg.Cluster = *id
+	earlier := "The author no longer offers the earlier model"
+	if seals.FindVersion(ctx, c.conn, s, old, nil) != nil {
+		// The other name would not have the history of this one's members.
+		earlier = fmt.Sprintf("To keep the earlier model, ask %q instead", s.Name+"@"+old.String())
 	}
-	return cfg
-}
-
-// newRound returns a round with its own connections to the members of a seal.
-func (c *Client) newRound(s *Seal, w *voucher.Wallet) *members.Round {
-	cfg := c.membersConfig(c.newSealSource(newSealRef(s)), w)
-	return members.NewRound(&cfg, nil)
+	return base.Explain(fmt.Errorf("%w: %w: %s has a new model, %s; `cerberus seal show %q` names its "+
+		"version and price. To use it, retry with --accept-new. %s", ErrRefused, ErrChanged, s.Name,
+		s.Subject, s.Name, earlier),
+		ProblemBrainChanged, "brain", p.Values["brain"], "old", old.String(), "new", s.Subject.String(),
+		"earlier", earlier)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
@@ -29,8 +30,8 @@ func TestFullMemberFollowsASale(t *testing.T) {
 	r.cluster.Await("another node leads", func() bool { return r.cluster.Leader(2) != 0 })
 
 	buyer := r.user()
-	terms := client.SealTerms{Allow: map[abi.Address]uint64{buyer.Address(): 1}}
-	if _, err := r.author.SetSeal(t.Context(), "watch", terms); err != nil {
+	terms := publish.SealTerms{Allow: map[abi.Address]uint64{buyer.Address(): 1}}
+	if _, err := publish.New(r.author).SetSeal(t.Context(), "watch", terms); err != nil {
 		t.Fatal(err)
 	}
 

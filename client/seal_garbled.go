@@ -7,7 +7,6 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/garbled"
-	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 // A GarbledMode says when a client asks sealed exact trees for garbled rows. Those need no keys and
@@ -52,15 +51,6 @@ func (b *Brain) GarbledBytes() int {
 
 // GarbledBytes is [Brain.GarbledBytes].
 func (d *Description) GarbledBytes() int { return d.garbledBytes }
-
-// garbledBytesOf is [Brain.GarbledBytes] for a module. It is 0 for a public or invalid one.
-func garbledBytesOf(module []byte) int {
-	faces, err := face.Read(module)
-	if err != nil || faces.Garbled == nil {
-		return 0
-	}
-	return faces.Garbled.AnswerBytes()
-}
 
 // OnlyGarbles reports whether the Brain is sealed, and was opened so that it never uses CKKS.
 func (b *Brain) OnlyGarbles() bool { return b.sealed != nil && b.sealed.onlyGarbles() }

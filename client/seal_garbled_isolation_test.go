@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/client/internal/codec"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
@@ -24,7 +25,8 @@ func (*gasMeter) UseUp(context.Context, time.Duration) {}
 func TestGarbledRowsAreIsolated(t *testing.T) {
 	r := startMembers(t, 1, 1)
 	brain := blindtest.New(t, blindtest.WithGarbled(t, 2))
-	orPanic(r.author.PublishSealedBrain(t.Context(), brain.Module, brain.Model, client.SealTerms{}))
+	orPanic(publish.New(r.author).PublishSealedBrain(t.Context(), brain.Module, brain.Model,
+		publish.SealTerms{}))
 	b := orPanic(r.author.Open(t.Context(), "risk", client.OpenOptions{Garbled: client.GarbledAlways}))
 
 	if gas := b.SeriesGas(t.Context()); gas != 10*1000 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
@@ -16,9 +17,10 @@ func TestInheritedQuotas(t *testing.T) {
 	ctx, lost := t.Context(), startMembers(t, 1, 1)
 	b := blindtest.New(t, func(b *blindtest.Brain) { b.Face.Linear = true })
 	inputs := uint64(b.Manifest.Inputs[0].Length)
-	first, err := lost.author.PublishSealedBrain(ctx, b.Module, b.Model, client.SealTerms{
-		Allow: map[abi.Address]uint64{{1}: inputs - 2, {2}: 1}, Anybody: new(uint64(1)),
-	})
+	first, err := publish.New(lost.author).PublishSealedBrain(ctx, b.Module, b.Model,
+		publish.SealTerms{
+			Allow: map[abi.Address]uint64{{1}: inputs - 2, {2}: 1}, Anybody: new(uint64(1)),
+		})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,19 +31,19 @@ func TestInheritedQuotas(t *testing.T) {
 	if _, err := author.Connect(ctx, true); err != nil {
 		t.Fatal(err)
 	}
-	terms := client.SealTerms{QuotasFrom: first.Signed().Cluster}
-	s, err := author.PublishSealedBrain(ctx, b.Module, b.Model, client.SealTerms{
+	terms := publish.SealTerms{QuotasFrom: first.Signed.Cluster}
+	s, err := publish.New(author).PublishSealedBrain(ctx, b.Module, b.Model, publish.SealTerms{
 		Allow: map[abi.Address]uint64{{2}: 0},
 	})
 	if err != nil || s.Quotas.Anybody != 0 || s.QuotasElsewhere[terms.QuotasFrom].Anybody != 1 {
 		t.Fatalf("the old quotas must be offered and not granted: %+v, %v", s, err)
 	}
-	_, err = author.SetSeal(ctx, s.Name, client.SealTerms{QuotasFrom: "other"})
+	_, err = publish.New(author).SetSeal(ctx, s.Name, publish.SealTerms{QuotasFrom: "other"})
 	wantSealError(t, err, client.ErrUsage, "whole cluster ID")
-	_, err = author.SetSeal(ctx, s.Name, terms)
+	_, err = publish.New(author).SetSeal(ctx, s.Name, terms)
 	wantSealError(t, err, client.ErrUsage, "--allow-copy")
 	terms.AllowCopy = true
-	if s, err = author.SetSeal(ctx, s.Name, terms); err != nil {
+	if s, err = publish.New(author).SetSeal(ctx, s.Name, terms); err != nil {
 		t.Fatal(err)
 	}
 	want := map[abi.Address]uint64{{1}: inputs - 2, {2}: 0}

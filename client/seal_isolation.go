@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/client/internal/connection"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/internal/planmem"
 )
 
@@ -50,15 +51,16 @@ func (b *Brain) isolate(name string, opts OpenOptions) error {
 // pinGarbled notes that an isolated Brain has relied on the garbled rows of a name.
 func (b *Brain) pinGarbled(name string) {
 	// A store that has pinned the record may be read-only by now, which must not stop a server.
-	_ = connection.UpdateTable(b.client.conn, connection.SealsFile, func(pins map[string]sealPin) (bool, error) {
-		key := b.Cluster() + "/" + name
-		pin := pins[key]
-		changed := !pin.Garbled
+	_ = connection.UpdateTable(b.client.conn, connection.SealsFile,
+		func(pins map[string]seals.Pin) (bool, error) {
+			key := b.Cluster() + "/" + name
+			pin := pins[key]
+			changed := !pin.Garbled
 
-		pin.Garbled = true
-		pins[key] = pin
-		return changed, nil
-	})
+			pin.Garbled = true
+			pins[key] = pin
+			return changed, nil
+		})
 }
 
 // refuseWithdrawal refuses a Brain without garbled rows if [Brain.pinGarbled] has noted its name.
@@ -69,7 +71,7 @@ func (b *Brain) refuseWithdrawal(name string) error {
 	c.conn.PinsMu.Lock()
 	defer c.conn.PinsMu.Unlock()
 
-	pins, err := connection.ReadTable[sealPin](c.conn.Store, connection.SealsFile)
+	pins, err := connection.ReadTable[seals.Pin](c.conn.Store, connection.SealsFile)
 	if err != nil || !pins[b.Cluster()+"/"+name].Garbled {
 		return err
 	}

@@ -5,16 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-
-	"github.com/cerberus-host/cerberus/client/internal/ckks"
-	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
-
-// renewsModule is [Brain.RenewsKeys] for a module. It is false for a public or invalid one.
-func renewsModule(module []byte) bool {
-	faces, err := face.Read(module)
-	return err == nil && ckks.RenewsKeys(faces)
-}
 
 // RenewsKeys is [Brain.RenewsKeys].
 func (d *Description) RenewsKeys() bool { return d.renewsKeys }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -50,8 +51,8 @@ func watchList(tb testing.TB, o list.Options, more ...string) (*list.File, []byt
 	return file, data
 }
 
-// publish seals an edition with a new secret, or with r.key if it is a later one. All accounts
-// share the quota.
+// publishLibrary seals an edition with a new secret, or with r.key if it is a later one. All
+// accounts share the quota.
 func (r *listRig) publish(
 	t *testing.T, name string, edition uint64, rule list.Rule, quota uint64, more ...string,
 ) *list.File {
@@ -62,8 +63,8 @@ func (r *listRig) publish(
 	file, data := watchList(t, list.Options{
 		Name: name, Edition: edition, Key: r.key, Keys: []list.Column{{Name: "name", Rule: rule}},
 	}, more...)
-	_, err := r.author.PublishList(t.Context(), bytes.NewReader(data), int64(len(data)),
-		r.key.Bytes(), client.SealTerms{Members: r.members, Anybody: &quota})
+	_, err := publish.New(r.author).PublishList(t.Context(), bytes.NewReader(data), int64(len(data)),
+		r.key.Bytes(), publish.SealTerms{Members: r.members, Anybody: &quota})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -258,8 +259,9 @@ func testListDownloadWhenCheaper(t *testing.T, r *listRig) {
 	}
 	data, err := os.ReadFile(path)
 	if err == nil {
-		_, err = r.author.PublishList(t.Context(), bytes.NewReader(data), report.Bytes, key.Bytes(),
-			client.SealTerms{Members: r.members, Anybody: new(uint64(1000))})
+		_, err = publish.New(r.author).PublishList(t.Context(), bytes.NewReader(data), report.Bytes,
+			key.Bytes(),
+			publish.SealTerms{Members: r.members, Anybody: new(uint64(1000))})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/client/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -23,7 +24,7 @@ type MembersProbe struct {
 
 func (c *Client) ProbeMembers(s *Seal, public list.PublicKey, p Payment) MembersProbe {
 	w := c.newWallet(p)
-	return MembersProbe{c.newRound(s, w), w, public}
+	return MembersProbe{seals.NewRound(c.conn, s, w), w, public}
 }
 
 // Evaluate has n keys evaluated, and returns how many were and the reason for the rest.
@@ -96,7 +97,7 @@ func (m MembersProbe) PayForBlock(ctx context.Context, rows int) (answered, sign
 }
 
 func (m MembersProbe) HangUp(ctx context.Context) Cost {
-	return costAt(m.wallet, m.members.End(ctx))
+	return m.members.End(ctx).Charge(m.wallet)
 }
 
 func (c *Client) MemberTransport(node *url.URL, member abi.Address) http.RoundTripper {

@@ -7,20 +7,13 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
-
-// seenModule is the client's record of the members that have held a module for one name. It
-// includes those of the other names to which the client has followed the module.
-type seenModule struct {
-	// Members are those of the latest record.
-	Members []abi.Address `json:"members"`
-	// Several is set for good once a record has had more than one member.
-	Several bool `json:"several_members,omitempty"`
-}
 
 // A memberHistory updates the [seenModule] of an open Brain. It is safe for concurrent use.
 //
@@ -64,32 +57,33 @@ func (h *memberHistory) update(record *seal.Signed) (earlier []abi.Address) {
 	h.several = h.several || len(record.Members) > 1
 
 	// A store that has pinned the record may be read-only by now, which must not stop a question.
-	_ = connection.UpdateTable(h.client.conn, connection.SealsFile, func(pins map[string]sealPin) (bool, error) {
-		key := record.Cluster + "/" + h.name
-		pin := pins[key]
-		seen, known := pin.Modules[record.Subject]
+	_ = connection.UpdateTable(h.client.conn, connection.SealsFile,
+		func(pins map[string]seals.Pin) (bool, error) {
+			key := record.Cluster + "/" + h.name
+			pin := pins[key]
+			seen, known := pin.Modules[record.Subject]
 
-		stored := seen.Members
-		if !known {
-			stored = pin.Modules[pin.LatestModule].Members
-			pin.LatestModule = record.Subject
-		}
-		if earlier == nil {
-			earlier = stored
-		}
-		if known && slices.Equal(stored, record.Members) {
-			return false, nil
-		}
+			stored := seen.Members
+			if !known {
+				stored = pin.Modules[pin.LatestModule].Members
+				pin.LatestModule = record.Subject
+			}
+			if earlier == nil {
+				earlier = stored
+			}
+			if known && slices.Equal(stored, record.Members) {
+				return false, nil
+			}
 
-		if pin.Modules == nil {
-			pin.Modules = make(map[abi.Digest]seenModule)
-		}
-		seen.Members = record.Members
-		seen.Several = seen.Several || len(record.Members) > 1
-		pin.Modules[record.Subject] = seen
-		pins[key] = pin
-		return true, nil
-	})
+			if pin.Modules == nil {
+				pin.Modules = make(map[abi.Digest]seals.SeenModule)
+			}
+			seen.Members = record.Members
+			seen.Several = seen.Several || len(record.Members) > 1
+			pin.Modules[record.Subject] = seen
+			pins[key] = pin
+			return true, nil
+		})
 	return earlier
 }
 
@@ -101,7 +95,7 @@ func (h *memberHistory) hadSeveral(record *seal.Signed) (bool, error) {
 	h.client.conn.PinsMu.Lock()
 	defer h.client.conn.PinsMu.Unlock()
 
-	pins, err := connection.ReadTable[sealPin](h.client.conn.Store, connection.SealsFile)
+	pins, err := connection.ReadTable[seals.Pin](h.client.conn.Store, connection.SealsFile)
 	if err != nil {
 		return false, err
 	}
@@ -109,4 +103,20 @@ func (h *memberHistory) hadSeveral(record *seal.Signed) (bool, error) {
 	byName := pins[record.Cluster+"/"+record.Name].Several
 	byModule := h.several || pins[record.Cluster+"/"+h.name].Modules[record.Subject].Several
 	return byName || byModule, nil
+}
+
+// checkAlone returns an error unless the user accepts the word of a seal's only member. A user who
+// has seen several members has not agreed to that.
+func (b *Brain) checkAlone(s *seal.Signed) error {
+	cause := "has only one member, so no second one checks its answers"
+	if !b.sealed.twoSigners {
+		several, err := b.sealed.history.hadSeveral(s)
+		if !several {
+			return err
+		}
+		cause = "had several members and now has one"
+	}
+
+	return base.Explain(fmt.Errorf("%w: %s %s; to trust that member alone, retry with --one-node",
+		ErrRefused, s.Name, cause), ProblemOneNode, "seal", s.Name)
 }

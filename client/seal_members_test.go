@@ -24,6 +24,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -39,7 +41,7 @@ const (
 )
 
 // publishPlanted publishes a list with one entry under a new key to all members.
-func (r *memberRig) publishPlanted(terms client.SealTerms) *list.SecretKey {
+func (r *memberRig) publishPlanted(terms publish.SealTerms) *list.SecretKey {
 	r.t.Helper()
 	key, path := list.NewSecretKey(), filepath.Join(r.t.TempDir(), "list")
 	_, err := list.Build(r.t.Context(), path, func(yield func(list.Entry, error) bool) {
@@ -53,7 +55,8 @@ func (r *memberRig) publishPlanted(terms client.SealTerms) *list.SecretKey {
 	}
 	data, err := os.ReadFile(path)
 	if terms.Members = r.members; err == nil {
-		_, err = r.author.PublishList(r.t.Context(), bytes.NewReader(data), int64(len(data)), key.Bytes(),
+		_, err = publish.New(r.author).PublishList(r.t.Context(), bytes.NewReader(data), int64(len(data)),
+			key.Bytes(),
 			terms)
 	}
 	if err != nil {
@@ -161,7 +164,7 @@ func TestMembers(t *testing.T) {
 func testMemberQuotas(t *testing.T, r *memberRig) {
 	spy := &evaluateSpy{next: r.transport()}
 	u := r.userBy(client.Config{Transport: spy})
-	key := r.publishPlanted(client.SealTerms{
+	key := r.publishPlanted(publish.SealTerms{
 		Name: "quotas", Allow: map[abi.Address]uint64{u.Address(): 21},
 	})
 	wantEvaluated(t, probeMembers(t, r.user(), "quotas", key, client.Payment{}), 1, 0, "quota_used_up")
@@ -190,8 +193,8 @@ func testMemberQuotas(t *testing.T, r *memberRig) {
 	if cost := m.HangUp(t.Context()); cost != (client.Cost{}) {
 		t.Errorf("free questions cost %+v", cost)
 	}
-	_, err := r.author.SetSeal(t.Context(), "quotas",
-		client.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 25}})
+	_, err := publish.New(r.author).SetSeal(t.Context(), "quotas",
+		publish.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 25}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -228,16 +231,17 @@ func testMemberPrices(t *testing.T, r *memberRig) {
 	ctx, spy := t.Context(), &evaluateSpy{next: r.transport()}
 	u := r.userBy(client.Config{Transport: spy})
 	payer := u.Address()
-	err := r.author.SetNetwork(ctx, &cerberusv1.Terms{
+	err := admin.New(r.author).SetNetwork(ctx, &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 25, OwnerShare: 75,
 	})
 	if err == nil {
-		_, err = r.author.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "3"})
+		_, err = admin.New(r.author).IssueUnits(ctx,
+			&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "3"})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	key := r.publishPlanted(client.SealTerms{Name: "priced", Anybody: new(uint64(50)), Price: "0.1"})
+	key := r.publishPlanted(publish.SealTerms{Name: "priced", Anybody: new(uint64(50)), Price: "0.1"})
 	wantEvaluated(t, probeMembers(t, u, "priced", key, client.Payment{}), 1, 0, "price")
 
 	budget := &takenBudget{limit: 2_300_000}
@@ -287,13 +291,13 @@ func testMemberPrices(t *testing.T, r *memberRig) {
 func testLargestBlock(t *testing.T, r *memberRig) {
 	u := r.user()
 	payer := u.Address()
-	_, err := r.author.IssueUnits(t.Context(),
+	_, err := admin.New(r.author).IssueUnits(t.Context(),
 		&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, price := range map[string]string{"free-block": "", "priced-block": "0.0001"} {
-		key := r.publishPlanted(client.SealTerms{Name: name, Anybody: new(uint64(20_000)), Price: price})
+		key := r.publishPlanted(publish.SealTerms{Name: name, Anybody: new(uint64(20_000)), Price: price})
 		m := probeMembers(t, u, name, key, client.Payment{MaxPrice: price})
 		answered, signed, err := m.PayForBlock(t.Context(), forest.RowsMax)
 		if err != nil || answered != forest.RowsMax || signed != forest.RowsMax {
@@ -308,21 +312,21 @@ func testLargestBlock(t *testing.T, r *memberRig) {
 func testMemberSecrets(t *testing.T, r *memberRig, log *sharedLog) {
 	const quota = 731_954_208_613_442
 	ctx, u := t.Context(), r.user()
-	key := r.publishPlanted(client.SealTerms{
+	key := r.publishPlanted(publish.SealTerms{
 		Name: "secrets", Allow: map[abi.Address]uint64{u.Address(): quota},
 	})
 	wantEvaluated(t, probeMembers(t, u, "secrets", key, client.Payment{}), 2, 2, "")
 	_, _, refusal := probeMembers(t, r.user(), "secrets", key, client.Payment{}).Evaluate(ctx, 1)
 	places := map[string][]byte{"error": fmt.Append(nil, refusal)}
-	admin := r.userBy(client.Config{Node: "http://" + r.cluster.Endpoint(0), Store: r.store})
-	diagnostics, err := admin.Diagnostics(ctx)
+	operator := r.userBy(client.Config{Node: "http://" + r.cluster.Endpoint(0), Store: r.store})
+	diagnostics, err := admin.New(operator).Diagnostics(ctx)
 	if err != nil || !bytes.Contains(diagnostics.GetMetrics(), []byte("cerberus_seal_questions")) {
 		t.Fatalf("the diagnostics lack the member's metrics, or: %v", err)
 	}
 	places["diagnostics"] = slices.Concat(diagnostics.GetSettings(), diagnostics.GetMetrics(),
 		diagnostics.GetLog())
-	heap, _, err := admin.Profile(ctx, cerberusv1.ProfileKind_PROFILE_KIND_HEAP, 0)
-	backup, backupErr := admin.Backup(ctx)
+	heap, _, err := admin.New(operator).Profile(ctx, cerberusv1.ProfileKind_PROFILE_KIND_HEAP, 0)
+	backup, backupErr := admin.New(operator).Backup(ctx)
 	if err := errors.Join(err, backupErr); err != nil {
 		t.Fatal(err)
 	}
@@ -378,7 +382,7 @@ func readAllFiles(t *testing.T, dir string, files map[string][]byte) {
 
 func testMemberAbsent(t *testing.T, r *memberRig) {
 	u := r.user()
-	key := r.publishPlanted(client.SealTerms{Name: "absent", Anybody: new(uint64(6))})
+	key := r.publishPlanted(publish.SealTerms{Name: "absent", Anybody: new(uint64(6))})
 	m := probeMembers(t, u, "absent", key, client.Payment{})
 	r.cluster.Stop(0)
 	wantEvaluated(t, m, 5, 3, "member_absent")
@@ -390,7 +394,8 @@ func testMemberAbsent(t *testing.T, r *memberRig) {
 	}
 	r.cluster.Restart(0, nil)
 	wantEvaluated(t, m, 1, 0, "envelope_invalid")
-	if _, err := r.author.SetSeal(t.Context(), "absent", client.SealTerms{}); err != nil {
+	if _, err := publish.New(r.author).SetSeal(t.Context(), "absent",
+		publish.SealTerms{}); err != nil {
 		t.Fatal(err)
 	}
 	wantEvaluated(t, probeMembers(t, u, "absent", key, client.Payment{}), 5, 3, "quota_used_up")

@@ -13,6 +13,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -39,11 +41,11 @@ func newMoveRig(r *memberRig, vendor *sealAuthor, name string) *moveRig {
 	ctx := r.t.Context()
 	m := &moveRig{r, vendor, list.NewSecretKey(), []string{name, name + "-kept"}}
 
-	vendor.check(vendor.SetNetwork(ctx,
+	vendor.check(admin.New(vendor.Client).SetNetwork(ctx,
 		&cerberusv1.Terms{PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 100, Transfers: true}))
-	terms := client.SealTerms{Name: name, Members: r.members, Price: "1"}
+	terms := publish.SealTerms{Name: name, Members: r.members, Price: "1"}
 	vendor.published(vendor.publishList(m.key, terms))
-	vendor.check(vendor.KeepSeal(ctx, name, m.names[1]))
+	vendor.check(publish.New(vendor.Client).KeepSeal(ctx, name, m.names[1]))
 	return m
 }
 
@@ -52,7 +54,7 @@ type purchase struct {
 	*moveRig
 
 	old, next *client.Client
-	move      client.Move
+	move      publish.Move
 	// asked counts the answers that either identity has received.
 	asked int
 }
@@ -60,16 +62,16 @@ type purchase struct {
 func (r *moveRig) sell() *purchase {
 	ctx := r.t.Context()
 	p := &purchase{moveRig: r, old: r.user(), next: r.user()}
-	p.move = client.Move{From: p.old.Address(), To: p.next.Address()}
+	p.move = publish.Move{From: p.old.Address(), To: p.next.Address()}
 
-	_, err := r.vendor.IssueUnits(ctx,
+	_, err := admin.New(r.vendor.Client).IssueUnits(ctx,
 		&cerberusv1.IssueUnitsRequest{To: p.move.From[:], Amount: strconv.Itoa(spareUnits)})
 	r.vendor.check(err)
-	_, err = r.vendor.Sell(ctx,
-		client.Sale{Seal: r.names[0], Client: p.move.From, Questions: soldQuestions})
+	_, err = publish.New(r.vendor.Client).Sell(ctx,
+		publish.Sale{Seal: r.names[0], Client: p.move.From, Questions: soldQuestions})
 	r.vendor.check(err)
-	r.vendor.published(r.vendor.SetSeal(ctx, r.names[1],
-		client.SealTerms{Allow: map[abi.Address]uint64{p.move.From: soldQuestions}}))
+	r.vendor.published(publish.New(r.vendor.Client).SetSeal(ctx, r.names[1],
+		publish.SealTerms{Allow: map[abi.Address]uint64{p.move.From: soldQuestions}}))
 	return p
 }
 
@@ -99,7 +101,7 @@ func (p *purchase) wantComplete() {
 	p.t.Helper()
 	ctx := p.t.Context()
 	for attempt := range 2 {
-		moved, err := p.vendor.Move(ctx, p.move)
+		moved, err := publish.New(p.vendor.Client).Move(ctx, p.move)
 		if err != nil || len(moved.Absent)+len(moved.Warnings) > 0 || attempt > 0 && !moved.Repeated {
 			p.t.Fatalf("Move = %+v, %v", moved, err)
 		}
@@ -188,7 +190,7 @@ func (p *purchase) interruptedMove(steps int) (killed bool) {
 		Store: p.vendor.store, next: p.transport(), steps: steps, kill: cancel,
 		before: func() { refused = refused || p.spend(p.old, 1) == 0 },
 	}
-	_, err := p.userBy(client.Config{Store: k, Transport: k}).Move(ctx, p.move)
+	_, err := publish.New(p.userBy(client.Config{Store: k, Transport: k})).Move(ctx, p.move)
 	if killed = ctx.Err() != nil; err != nil && !killed {
 		p.t.Fatal(err)
 	}
@@ -234,8 +236,9 @@ func TestMoveWithAbsentMember(t *testing.T) {
 	r.cluster.Stop(1)
 
 	const share = soldQuestions / 2
+	p.move.NoWait = true
 	for range 2 {
-		moved, err := p.vendor.MoveWithoutWaiting(t.Context(), p.move)
+		moved, err := publish.New(p.vendor.Client).Move(t.Context(), p.move)
 		if err != nil || !slices.Equal(moved.Absent, r.members[1:]) {
 			t.Fatalf("Move = %+v, %v", moved, err)
 		}
@@ -249,12 +252,13 @@ func TestMoveWithAbsentMember(t *testing.T) {
 		t.Error("the new key gets no answer while a member is absent")
 	}
 
-	_, err := p.vendor.Move(t.Context(), client.Move{From: p.move.To, To: abi.Address{1}})
+	_, err := publish.New(p.vendor.Client).Move(t.Context(),
+		publish.Move{From: p.move.To, To: abi.Address{1}})
 	wantSealError(t, err, client.ErrUsage, "an earlier move is incomplete")
 
 	r.cluster.Restart(1, nil)
 	r.cluster.Await("the member's confirmation", func() bool {
-		s, err := p.vendor.SealStatus(t.Context(), p.names[0])
+		s, err := publish.New(p.vendor.Client).SealStatus(t.Context(), p.names[0])
 		return err == nil && len(s.Unconfirmed()) == 0
 	})
 	p.spend(p.old, 1)
@@ -262,7 +266,7 @@ func TestMoveWithAbsentMember(t *testing.T) {
 		t.Fatalf("the keys got %d answers, but %d were sold", p.asked, soldQuestions)
 	}
 
-	moved, err := p.vendor.MoveWithoutWaiting(t.Context(), p.move)
+	moved, err := publish.New(p.vendor.Client).Move(t.Context(), p.move)
 	if err != nil || len(moved.Absent) > 0 || moved.Seals[0].Asked != uint64(free) {
 		t.Fatalf("Move = %+v, %v", moved, err)
 	}
@@ -275,7 +279,8 @@ func TestMoveWithAbsentMember(t *testing.T) {
 
 func (p *purchase) setPrice(price string) {
 	for _, name := range p.names {
-		p.vendor.published(p.vendor.SetSeal(p.t.Context(), name, client.SealTerms{Price: price}))
+		p.vendor.published(publish.New(p.vendor.Client).SetSeal(p.t.Context(), name,
+			publish.SealTerms{Price: price}))
 	}
 }
 
@@ -291,7 +296,7 @@ func testMoveAwaitsBookings(t *testing.T, r *memberRig, a *sealAuthor) {
 			open.HangUp(t.Context())
 		}
 	})
-	_, err := a.Move(ctx, p.move)
+	_, err := publish.New(a.Client).Move(ctx, p.move)
 	a.check(err)
 	open.HangUp(t.Context())
 	p.wantComplete()
@@ -307,38 +312,38 @@ func testMoveRefusals(t *testing.T, r *memberRig, a *sealAuthor) {
 	// The backup knows that the old quota is closed, but misses the grant.
 	direct := a.node.next
 	a.node.next = &failOnce{direct, "PublishSeal", 1, false}
-	_, err := a.Move(ctx, client.Move{From: old, To: next})
+	_, err := publish.New(a.Client).Move(ctx, publish.Move{From: old, To: next})
 	wantSealError(t, err, client.ErrRefused, "repeat it")
 	stale := a.backup(r)
-	moving := a.published(a.SealStatus(ctx, "refusals")).Moving
-	if len(moving) != 1 || moving[0] != (client.Move{From: old, To: next}) {
+	moving := a.published(publish.New(a.Client).SealStatus(ctx, "refusals")).Moving
+	if len(moving) != 1 || moving[0] != (publish.Move{From: old, To: next}) {
 		t.Errorf("the incomplete moves are %v", moving)
 	}
 
-	_, err = a.Move(ctx, client.Move{From: old, To: next})
+	_, err = publish.New(a.Client).Move(ctx, publish.Move{From: old, To: next})
 	a.check(err)
-	_, err = a.Sell(ctx, client.Sale{Seal: "refusals", Client: old, Questions: 5})
+	_, err = publish.New(a.Client).Sell(ctx, publish.Sale{Seal: "refusals", Client: old, Questions: 5})
 	wantSealError(t, err, client.ErrUsage, "sell to "+next.String())
-	_, err = stale.Move(ctx, client.Move{From: old, To: next})
+	_, err = publish.New(stale.Client).Move(ctx, publish.Move{From: old, To: next})
 	wantSealError(t, err, client.ErrUsage, "has no quota")
 
-	for text, move := range map[string]client.Move{
+	for text, move := range map[string]publish.Move{
 		"old address and its new one": {From: next, To: next},
 		"your own address":            {From: a.Address(), To: next},
 		"has no quota":                {From: abi.Address{0xa3}, To: next},
 		"was itself replaced":         {From: next, To: old},
 		"have gone to":                {From: old, To: abi.Address{0xa3}},
 	} {
-		_, err := a.Move(ctx, move)
+		_, err := publish.New(a.Client).Move(ctx, move)
 		wantSealError(t, err, client.ErrUsage, text)
 	}
 
-	a.check(a.SetRole(ctx, next, cerberusv1.Role_ROLE_ADMIN, true))
-	_, err = a.Move(ctx, client.Move{From: next, To: abi.Address{0xa3}})
+	a.check(admin.New(a.Client).SetRole(ctx, next, cerberusv1.Role_ROLE_ADMIN, true))
+	_, err = publish.New(a.Client).Move(ctx, publish.Move{From: next, To: abi.Address{0xa3}})
 	wantSealError(t, err, client.ErrRefused, "is an admin")
-	a.check(a.SetRole(ctx, next, cerberusv1.Role_ROLE_ADMIN, false))
+	a.check(admin.New(a.Client).SetRole(ctx, next, cerberusv1.Role_ROLE_ADMIN, false))
 
-	s := a.published(a.SealStatus(ctx, "refusals"))
+	s := a.published(publish.New(a.Client).SealStatus(ctx, "refusals"))
 	if quotas := s.Quotas.Accounts; len(quotas) != 2 || quotas[old] != 0 || quotas[next] != 10 {
 		t.Errorf("the quotas are %v", quotas)
 	}

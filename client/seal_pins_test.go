@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/connection"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
@@ -51,7 +52,7 @@ func TestOverlayKeepsPins(t *testing.T) {
 	pin := func(c *connection.Conn, author byte, serial uint64, want error) {
 		t.Helper()
 		record := seal.Record{Name: "risk", Author: abi.Address{author}, Serial: serial}
-		if err := pinSeal(c, &seal.Signed{Record: record}, SealOptions{}); !errors.Is(err, want) {
+		if err := seals.Remember(c, &seal.Signed{Record: record}, SealOptions{}); !errors.Is(err, want) {
 			t.Errorf("author %d, serial %d: got %v, want %v", author, serial, err, want)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -66,8 +67,8 @@ func newSealAuthor(r *memberRig) *sealAuthor {
 }
 
 // publishList builds an edition of one entry under key, and publishes it.
-func (a *sealAuthor) publishList(key *list.SecretKey, terms client.SealTerms,
-) (*client.SealStatus, error) {
+func (a *sealAuthor) publishList(key *list.SecretKey, terms publish.SealTerms,
+) (*publish.SealStatus, error) {
 	a.t.Helper()
 	file := filepath.Join(a.t.TempDir(), "list")
 	_, err := list.Build(a.t.Context(), file, func(yield func(list.Entry, error) bool) {
@@ -79,11 +80,12 @@ func (a *sealAuthor) publishList(key *list.SecretKey, terms client.SealTerms,
 	if err := errors.Join(err, readErr); err != nil {
 		a.t.Fatal(err)
 	}
-	return a.PublishList(a.t.Context(), bytes.NewReader(data), int64(len(data)), key.Bytes(), terms)
+	return publish.New(a.Client).PublishList(a.t.Context(), bytes.NewReader(data), int64(len(data)),
+		key.Bytes(), terms)
 }
 
 // published fails the test unless a record was published and confirmed by all its members.
-func (a *sealAuthor) published(s *client.SealStatus, err error) *client.SealStatus {
+func (a *sealAuthor) published(s *publish.SealStatus, err error) *publish.SealStatus {
 	a.t.Helper()
 	if err != nil {
 		a.t.Fatal(err)
@@ -139,58 +141,59 @@ func TestPublishingSeals(t *testing.T) {
 
 func testSealTerms(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, key := t.Context(), list.NewSecretKey()
-	_, err := a.publishList(key, client.SealTerms{Name: "terms"})
+	_, err := a.publishList(key, publish.SealTerms{Name: "terms"})
 	wantSealError(t, err, client.ErrUsage, "--member")
 	_, err = a.publishList(key,
-		client.SealTerms{Name: "terms", Members: []abi.Address{r.cluster.Node(2).Address()}})
+		publish.SealTerms{Name: "terms", Members: []abi.Address{r.cluster.Node(2).Address()}})
 	wantSealError(t, err, client.ErrRefused, "seals-of")
-	_, err = a.publishList(key, client.SealTerms{Name: "terms", Members: r.members, Price: "1"})
+	_, err = a.publishList(key, publish.SealTerms{Name: "terms", Members: r.members, Price: "1"})
 	wantSealError(t, err, client.ErrRefused, "nothing has a price")
 
-	a.published(a.publishList(key, client.SealTerms{
+	a.published(a.publishList(key, publish.SealTerms{
 		Name: "terms", Members: r.members, Allow: map[abi.Address]uint64{{1}: 10, {2}: 20}, Brain: 77,
 	}))
-	a.published(a.SetSeal(ctx, "terms", client.SealTerms{
+	a.published(publish.New(a.Client).SetSeal(ctx, "terms", publish.SealTerms{
 		Allow: map[abi.Address]uint64{{3}: 30}, Pooled: []abi.Address{{2}}, Anybody: new(uint64(4)),
 		Valid: 48 * time.Hour,
 	}))
-	s := a.published(a.publishList(key, client.SealTerms{Name: "terms"}))
+	s := a.published(a.publishList(key, publish.SealTerms{Name: "terms"}))
 	if s.Serial != 3 || len(s.Members) != 2 || s.Brain != 77 ||
 		s.LastDay.Sub(s.Date) != 48*time.Hour ||
 		s.Quotas.Anybody != 4 ||
 		!maps.Equal(s.Quotas.Accounts, map[abi.Address]uint64{{1}: 10, {3}: 30}) {
 		t.Errorf("a new edition has %+v and %+v", s.Seal, s.Quotas)
 	}
-	if seen, err := r.user().SealStatus(ctx, "77"); err != nil || seen.Name != "terms" ||
+	if seen, err := publish.New(r.user()).SealStatus(ctx, "77"); err != nil || seen.Name != "terms" ||
 		seen.Quotas != nil || seen.Reports != nil {
 		t.Errorf("another account sees %+v, %v", seen, err)
 	}
 
 	// Another store of the same account has neither the secret nor the members.
 	other := newSealAuthor(r)
-	_, err = other.SetSeal(ctx, "terms", client.SealTerms{})
+	_, err = publish.New(other.Client).SetSeal(ctx, "terms", publish.SealTerms{})
 	wantSealError(t, err, client.ErrUsage, "--home")
-	if unconfirmed, err := a.RemoveSeal(ctx, "terms"); err != nil || len(unconfirmed) > 0 {
+	if unconfirmed, err := publish.New(a.Client).RemoveSeal(ctx, "terms"); err != nil ||
+		len(unconfirmed) > 0 {
 		t.Fatalf("unconfirmed: %v; %v", unconfirmed, err)
 	}
-	_, err = a.SetSeal(ctx, "terms", client.SealTerms{})
+	_, err = publish.New(a.Client).SetSeal(ctx, "terms", publish.SealTerms{})
 	wantSealError(t, err, client.ErrNoSeal, "terms")
-	sameName := client.SealTerms{Name: "terms", Members: r.members}
+	sameName := publish.SealTerms{Name: "terms", Members: r.members}
 	if s := other.published(other.publishList(key, sameName)); s.Serial != 5 {
 		t.Errorf("after its removal the seal has serial %d", s.Serial)
 	}
 }
 
 func testSealKeyHolders(t *testing.T, r *memberRig, a *sealAuthor) {
-	key, fewer := list.NewSecretKey(), client.SealTerms{Name: "holders", Members: r.members[:1]}
+	key, fewer := list.NewSecretKey(), publish.SealTerms{Name: "holders", Members: r.members[:1]}
 	a.published(a.publishList(key, fewer))
-	allMembers := client.SealTerms{Members: r.members}
-	if !a.published(a.SetSeal(t.Context(), "holders", allMembers)).MembersChanged {
+	allMembers := publish.SealTerms{Members: r.members}
+	if !a.published(publish.New(a.Client).SetSeal(t.Context(), "holders", allMembers)).MembersChanged {
 		t.Error("the author is not told that the shares have changed")
 	}
-	_, err := a.SetSeal(t.Context(), "holders", fewer)
+	_, err := publish.New(a.Client).SetSeal(t.Context(), "holders", fewer)
 	wantSealError(t, err, client.ErrUsage, "--new-key")
-	if _, err := a.RemoveSeal(t.Context(), "holders"); err != nil {
+	if _, err := publish.New(a.Client).RemoveSeal(t.Context(), "holders"); err != nil {
 		t.Fatal(err)
 	}
 	_, err = a.publishList(key, fewer)
@@ -202,13 +205,13 @@ func testSealCopies(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx := t.Context()
 	b := blindtest.New(t, func(b *blindtest.Brain) { b.Face.Linear = true })
 	inputs := uint64(b.Manifest.Inputs[0].Length)
-	terms := client.SealTerms{Name: "linear", Members: r.members, Anybody: new(inputs + 1)}
-	_, err := a.PublishSealedBrain(ctx, b.Module, b.Model[1:], terms)
+	terms := publish.SealTerms{Name: "linear", Members: r.members, Anybody: new(inputs + 1)}
+	_, err := publish.New(a.Client).PublishSealedBrain(ctx, b.Module, b.Model[1:], terms)
 	wantSealError(t, err, client.ErrUsage, "another model")
-	_, err = a.PublishSealedBrain(ctx, b.Module, b.Model, terms)
+	_, err = publish.New(a.Client).PublishSealedBrain(ctx, b.Module, b.Model, terms)
 	wantSealError(t, err, client.ErrUsage, "--allow-copy")
 	terms.Anybody = &inputs
-	if _, err := a.PublishSealedBrain(ctx, b.Module, b.Model, terms); err != nil {
+	if _, err := publish.New(a.Client).PublishSealedBrain(ctx, b.Module, b.Model, terms); err != nil {
 		t.Fatal(err)
 	}
 	_, err = a.publishList(list.NewSecretKey(), terms)
@@ -217,15 +220,16 @@ func testSealCopies(t *testing.T, r *memberRig, a *sealAuthor) {
 	first := slices.MinFunc(r.members, seal.CompareAddresses)
 	terms.Name, terms.Members = "again", slices.DeleteFunc(slices.Clone(r.members),
 		func(m abi.Address) bool { return m == first })
-	_, err = a.PublishSealedBrain(ctx, b.Module, b.Model, terms)
+	_, err = publish.New(a.Client).PublishSealedBrain(ctx, b.Module, b.Model, terms)
 	wantSealError(t, err, client.ErrUsage, "--allow-copy")
 	// The pool may have been used, so moving its quota to an account adds answers.
-	moved := client.SealTerms{Anybody: new(uint64(0)), Allow: map[abi.Address]uint64{{1}: 1}}
-	_, err = a.SetSeal(ctx, "linear", moved)
+	moved := publish.SealTerms{Anybody: new(uint64(0)), Allow: map[abi.Address]uint64{{1}: 1}}
+	_, err = publish.New(a.Client).SetSeal(ctx, "linear", moved)
 	wantSealError(t, err, client.ErrUsage, "--allow-copy")
 	moved.AllowCopy = true
-	_, err = a.SetSeal(ctx, "linear", moved)
-	if _, renewal := a.SetSeal(ctx, "linear", client.SealTerms{}); err != nil || renewal != nil {
+	_, err = publish.New(a.Client).SetSeal(ctx, "linear", moved)
+	if _, renewal := publish.New(a.Client).SetSeal(ctx, "linear", publish.SealTerms{}); err != nil ||
+		renewal != nil {
 		t.Errorf("with --allow-copy: %v; the renewal: %v", err, renewal)
 	}
 }
@@ -238,7 +242,7 @@ func changedRecord(t *testing.T, s *client.Seal, key *identity.Key, change func(
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := s.Signed().Record
+	r := s.Signed.Record
 	r.Author, r.Members = key.Address(), []abi.Address{key.Address()}
 	change(&r)
 	signed, _, err := seal.Seal(r, seal.Contents{Secret: []byte{1}},
@@ -261,8 +265,8 @@ func lyingNode(r *memberRig) (*client.Client, func(record []byte)) {
 func testSealVerification(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, key := t.Context(), a.SigningKey()
 	old := a.published(a.publishList(list.NewSecretKey(),
-		client.SealTerms{Name: "lies", Members: r.members}))
-	s := a.published(a.SetSeal(ctx, "lies", client.SealTerms{})).Seal
+		publish.SealTerms{Name: "lies", Members: r.members}))
+	s := a.published(publish.New(a.Client).SetSeal(ctx, "lies", publish.SealTerms{})).Seal
 	u, send := lyingNode(r)
 	if _, err := u.Seal(ctx, "lies", client.SealOptions{}); err != nil {
 		t.Fatal(err)
@@ -272,8 +276,8 @@ func testSealVerification(t *testing.T, r *memberRig, a *sealAuthor) {
 		kind   error
 		text   string
 	}{
-		{bytes.Replace(s.Signed().Text(), []byte("serial 2"), []byte("serial 3"), 1), client.ErrVerification, "not signed"},
-		{old.Signed().Text(), client.ErrVerification, "2 was seen before"},
+		{bytes.Replace(s.Signed.Text(), []byte("serial 2"), []byte("serial 3"), 1), client.ErrVerification, "not signed"},
+		{old.Signed.Text(), client.ErrVerification, "2 was seen before"},
 		{changedRecord(t, s, key, func(*seal.Record) {}), client.ErrVerification, "two different records"},
 		{changedRecord(t, s, key, func(r *seal.Record) { r.Name = "other" }), client.ErrVerification, `the seal "other"`},
 		{changedRecord(t, s, key, func(r *seal.Record) { r.Cluster = "other" }), client.ErrVerification, "cluster other"},
@@ -292,8 +296,8 @@ func testSealVerification(t *testing.T, r *memberRig, a *sealAuthor) {
 func testSealAuthorPin(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, other := t.Context(), r.user().SigningKey()
 	old := a.published(a.publishList(list.NewSecretKey(),
-		client.SealTerms{Name: "pins", Members: r.members}))
-	s := a.published(a.SetSeal(ctx, "pins", client.SealTerms{})).Seal
+		publish.SealTerms{Name: "pins", Members: r.members}))
+	s := a.published(publish.New(a.Client).SetSeal(ctx, "pins", publish.SealTerms{})).Seal
 	u, send := lyingNode(r)
 	_, err := u.Seal(ctx, "pins", client.SealOptions{Author: other.Address()})
 	wantSealError(t, err, client.ErrVerification, "not by "+other.Address().String())
@@ -309,7 +313,7 @@ func testSealAuthorPin(t *testing.T, r *memberRig, a *sealAuthor) {
 		}
 	}
 	// The detour has not erased the first author's serial.
-	send(old.Signed().Text())
+	send(old.Signed.Text())
 	_, err = u.Seal(ctx, "pins", client.SealOptions{Author: a.Address()})
 	wantSealError(t, err, client.ErrVerification, "2 was seen before")
 }
@@ -318,7 +322,8 @@ func testSealAuthorPin(t *testing.T, r *memberRig, a *sealAuthor) {
 func testSealDowngrade(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, node := t.Context(), &replacer{next: r.transport()}
 	u := r.userBy(client.Config{Transport: node})
-	a.published(a.publishList(list.NewSecretKey(), client.SealTerms{Name: "swap", Members: r.members}))
+	a.published(a.publishList(list.NewSecretKey(),
+		publish.SealTerms{Name: "swap", Members: r.members}))
 	if _, err := u.Seal(ctx, "swap", client.SealOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -336,10 +341,10 @@ func testSealDowngrade(t *testing.T, r *memberRig, a *sealAuthor) {
 
 	texts, err := library.Build(ctx, []library.Passage{{Title: "a", Source: "a", Text: "not listed"}},
 		library.Options{Name: "swap"})
-	if _, removal := a.RemoveSeal(ctx, "swap"); err != nil || removal != nil {
+	if _, removal := publish.New(a.Client).RemoveSeal(ctx, "swap"); err != nil || removal != nil {
 		t.Fatal(err, removal)
 	}
-	publish(t, r.cluster.Node(0).Admin, texts)
+	publishLibrary(t, r.cluster.Node(0).Admin, texts)
 	_, err = u.Library(ctx, "swap", client.LibraryOptions{})
 	wantSealError(t, err, client.ErrChanged, "swap was a seal")
 	for _, opts := range []client.LibraryOptions{{AcceptNew: true}, {}} {
@@ -350,23 +355,24 @@ func testSealDowngrade(t *testing.T, r *memberRig, a *sealAuthor) {
 }
 
 func testSealRecipients(t *testing.T, r *memberRig, a *sealAuthor) {
-	ctx, terms := t.Context(), client.SealTerms{Name: "forged", Members: r.members[:1]}
+	ctx, terms := t.Context(), publish.SealTerms{Name: "forged", Members: r.members[:1]}
 	s := a.published(a.publishList(list.NewSecretKey(), terms))
 	thief := r.user().SigningKey()
 	key, err := seal.GenerateKey()
 	if err != nil {
 		t.Fatal(err)
 	}
-	forged := key.Recipient(s.Signed().Cluster, thief)
+	forged := key.Recipient(s.Signed.Cluster, thief)
 	a.node.responses.Store("GetRecipient", &cerberusv1.GetRecipientResponse{
 		Recipient: forged.Text, Signature: forged.Signature,
 	})
-	_, err = a.SetSeal(ctx, "forged", terms)
+	_, err = publish.New(a.Client).SetSeal(ctx, "forged", terms)
 	wantSealError(t, err, client.ErrVerification, "not signed by "+r.members[0].String())
 
 	a.node.responses.Store("ConfirmSeal",
-		&cerberusv1.ConfirmSealResponse{Signature: s.Signed().Confirm(thief)})
-	if s, err := a.SealStatus(ctx, "forged"); err != nil || s.Serial != 1 || s.Reports[0].Confirmed {
+		&cerberusv1.ConfirmSealResponse{Signature: s.Signed.Confirm(thief)})
+	if s, err := publish.New(a.Client).SealStatus(ctx, "forged"); err != nil || s.Serial != 1 ||
+		s.Reports[0].Confirmed {
 		t.Errorf("with a forged confirmation: %+v, %v", s, err)
 	}
 }
@@ -385,16 +391,17 @@ func (d dropRemoval) RoundTrip(r *http.Request) (*http.Response, error) {
 func testSealRemoval(t *testing.T, r *memberRig, a *sealAuthor) {
 	u, key := r.user(), list.NewSecretKey()
 	a.node.next = dropRemoval{a.node.next}
-	a.published(a.publishList(key, client.SealTerms{
+	a.published(a.publishList(key, publish.SealTerms{
 		Name: "removed", Members: r.members, Anybody: new(uint64(9)),
 		Allow: map[abi.Address]uint64{u.Address(): 9},
 	}))
-	if unconfirmed, err := a.RemoveSeal(t.Context(), "removed"); err != nil || len(unconfirmed) > 0 {
+	if unconfirmed, err := publish.New(a.Client).RemoveSeal(t.Context(), "removed"); err != nil ||
+		len(unconfirmed) > 0 {
 		t.Fatalf("unconfirmed: %v; %v", unconfirmed, err)
 	}
 	wantEvaluated(t, probeMembers(t, u, "removed", key, client.Payment{}), 1, 0, "quota_used_up")
 	// Without the secret, no member can be asked to confirm.
-	unconfirmed, err := newSealAuthor(r).RemoveSeal(t.Context(), "removed")
+	unconfirmed, err := publish.New(newSealAuthor(r).Client).RemoveSeal(t.Context(), "removed")
 	if err != nil || len(unconfirmed) != 2 {
 		t.Errorf("unconfirmed: %v; %v", unconfirmed, err)
 	}
@@ -403,25 +410,25 @@ func testSealRemoval(t *testing.T, r *memberRig, a *sealAuthor) {
 func testSealBlobs(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx := t.Context()
 	s := a.published(a.publishList(list.NewSecretKey(),
-		client.SealTerms{Name: "blobs", Members: r.members}))
-	envelope := &cerberusv1.ReadBlobRequest{Digest: s.Signed().Envelope[:], Limit: 1}
+		publish.SealTerms{Name: "blobs", Members: r.members}))
+	envelope := &cerberusv1.ReadBlobRequest{Digest: s.Signed.Envelope[:], Limit: 1}
 	if _, err := r.cluster.Node(0).Admin.Blobs.ReadBlob(ctx, envelope); err == nil {
 		t.Error("another admin has read the envelope")
 	}
 	// A list whose record keeps other blobs alive than its header names.
 	record := changedRecord(t, s.Seal, a.SigningKey(), func(r *seal.Record) { r.Serial++ })
-	err := a.SendSeal(ctx,
+	err := sendSeal(ctx, a.Client,
 		&cerberusv1.PublishSealRequest{Record: record, PartDigests: [][]byte{s.Subject[:]}})
 	wantSealError(t, err, client.ErrRefused, "names other blobs")
 }
 
 func testSealAbsentMember(t *testing.T, r *memberRig, a *sealAuthor) {
 	a.published(a.publishList(list.NewSecretKey(),
-		client.SealTerms{Name: "absent", Members: r.members}))
+		publish.SealTerms{Name: "absent", Members: r.members}))
 	stale := a.backup(r)
-	a.published(a.SetSeal(t.Context(), "absent", allowing(1, 10)))
+	a.published(publish.New(a.Client).SetSeal(t.Context(), "absent", allowing(1, 10)))
 	r.cluster.Stop(1)
-	s, err := stale.SetSeal(t.Context(), "absent", client.SealTerms{})
+	s, err := publish.New(stale.Client).SetSeal(t.Context(), "absent", publish.SealTerms{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -432,8 +439,8 @@ func testSealAbsentMember(t *testing.T, r *memberRig, a *sealAuthor) {
 	}
 	r.cluster.Restart(1, nil)
 	r.cluster.Await("the confirmation of the member that was absent", func() bool {
-		s, err := a.SealStatus(t.Context(), "absent")
+		s, err := publish.New(a.Client).SealStatus(t.Context(), "absent")
 		return err == nil &&
-			!slices.ContainsFunc(s.Reports, func(r client.MemberReport) bool { return !r.Confirmed })
+			!slices.ContainsFunc(s.Reports, func(r publish.MemberReport) bool { return !r.Confirmed })
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate/certificatetest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -28,8 +29,8 @@ func (r *streamRig) quotesAfterFailover(t *testing.T) {
 		failed abi.Address
 	)
 	renew := sync.OnceFunc(func() {
-		orPanic(r.author.SetSeal(t.Context(), u.terms.Name,
-			client.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 1000}}))
+		orPanic(publish.New(r.author).SetSeal(t.Context(), u.terms.Name,
+			publish.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 1000}}))
 	})
 	u.around = func(req *cerberusv1.RunRequest, send sendFunc) (*http.Response, error) {
 		mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
@@ -25,7 +26,7 @@ func TestRegisterRefusesSealedBrain(t *testing.T) {
 	}
 	defer c.Close()
 	b := blindtest.New(t)
-	_, err = c.Register(t.Context(), 9, b.Module, b.Model)
+	_, err = admin.New(c).Register(t.Context(), 9, b.Module, b.Model)
 	if !errors.Is(err, client.ErrUsage) || !strings.Contains(err.Error(), "seal publish") {
 		t.Error(err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
@@ -46,9 +47,10 @@ func newReshareRig(t *testing.T, shared *memberRig) *reshareRig {
 	r.buyer = rig.user()
 
 	b := blindtest.New(t)
-	r.published(r.PublishSealedBrain(t.Context(), b.Module, b.Model, client.SealTerms{
-		Name: r.name, Members: rig.members[:2], Allow: map[abi.Address]uint64{r.buyer.Address(): 20},
-	}))
+	r.published(publish.New(r.Client).PublishSealedBrain(t.Context(), b.Module, b.Model,
+		publish.SealTerms{
+			Name: r.name, Members: rig.members[:2], Allow: map[abi.Address]uint64{r.buyer.Address(): 20},
+		}))
 	var err error
 	r.brain, err = r.buyer.Open(t.Context(), r.name, client.OpenOptions{})
 	r.check(err)
@@ -77,19 +79,20 @@ func (r *reshareRig) wantTotal(want uint64) {
 	}
 }
 
-func (r *reshareRig) keep(members []abi.Address) (*client.SealStatus, error) {
-	return r.SetSeal(r.t.Context(), r.name, client.SealTerms{Members: members, KeepRemainders: true})
+func (r *reshareRig) keep(members []abi.Address) (*publish.SealStatus, error) {
+	return publish.New(r.Client).SetSeal(r.t.Context(), r.name,
+		publish.SealTerms{Members: members, KeepRemainders: true})
 }
 
-func (r *reshareRig) sell(questions uint64) *client.Sold {
+func (r *reshareRig) sell(questions uint64) *publish.Sold {
 	r.t.Helper()
-	sold, err := r.Sell(r.t.Context(),
-		client.Sale{Seal: r.name, Client: r.buyer.Address(), Questions: questions})
+	sold, err := publish.New(r.Client).Sell(r.t.Context(),
+		publish.Sale{Seal: r.name, Client: r.buyer.Address(), Questions: questions})
 	r.check(err)
 	return sold
 }
 
-func (r *reshareRig) wantRemainder(s *client.SealStatus, before, after uint64, gain int64) {
+func (r *reshareRig) wantRemainder(s *publish.SealStatus, before, after uint64, gain int64) {
 	r.t.Helper()
 	got := s.Remainders.Accounts
 	if len(got) != 1 || got[0].Before != before || got[0].After != after || got[0].Gain != gain {
@@ -122,7 +125,8 @@ func TestKeepRemainders(t *testing.T) {
 }
 
 func (r *reshareRig) withoutFlag() {
-	s := r.published(r.SetSeal(r.t.Context(), r.name, client.SealTerms{Members: r.rig.members}))
+	s := r.published(publish.New(r.Client).SetSeal(r.t.Context(), r.name,
+		publish.SealTerms{Members: r.rig.members}))
 	got := s.Remainders.Accounts[0]
 	if got.Gain < 4 || s.Quotas.Accounts[r.buyer.Address()] != 20 || !s.MembersChanged {
 		r.t.Errorf("got %+v with the quotas %v", got, s.Quotas)
@@ -136,7 +140,8 @@ func (r *reshareRig) withoutFlag() {
 }
 
 func (r *reshareRig) afterwards() {
-	r.published(r.SetSeal(r.t.Context(), r.name, client.SealTerms{Members: r.rig.members}))
+	r.published(publish.New(r.Client).SetSeal(r.t.Context(), r.name,
+		publish.SealTerms{Members: r.rig.members}))
 	r.ask(2)
 	r.sell(3)
 	r.published(r.keep(nil))
@@ -151,8 +156,8 @@ func (r *reshareRig) growsWhileAsked() {
 
 	r.sell(7)
 	r.wantTotal(27)
-	s = r.published(r.SealStatus(r.t.Context(), r.name))
-	if got := s.Totals[r.buyer.Address()]; got != (client.QuotaTotal{Granted: 27}) {
+	s = r.published(publish.New(r.Client).SealStatus(r.t.Context(), r.name))
+	if got := s.Totals[r.buyer.Address()]; got != (publish.QuotaTotal{Granted: 27}) {
 		r.t.Errorf("the total is %+v", got)
 	}
 }
@@ -174,7 +179,8 @@ func (r *reshareRig) moves(members []abi.Address) {
 	r.ask(2)
 
 	successor := r.rig.user()
-	_, err := r.Move(r.t.Context(), client.Move{From: r.buyer.Address(), To: successor.Address()})
+	_, err := publish.New(r.Client).Move(r.t.Context(),
+		publish.Move{From: r.buyer.Address(), To: successor.Address()})
 	r.check(err)
 
 	r.brain, err = successor.Open(r.t.Context(), r.name, client.OpenOptions{})
@@ -206,17 +212,18 @@ func (r *reshareRig) oneNewMember() {
 
 func (r *reshareRig) versions() {
 	ctx := r.t.Context()
-	r.check(r.KeepSeal(ctx, r.name, "same weights"))
+	r.check(publish.New(r.Client).KeepSeal(ctx, r.name, "same weights"))
 	_, err := r.keep(r.rig.members)
 	wantSealError(r.t, err, client.ErrUsage, "has the same secret")
-	_, err = r.RemoveSeal(ctx, "same weights")
+	_, err = publish.New(r.Client).RemoveSeal(ctx, "same weights")
 	r.check(err)
 
 	// New weights count from 0, so their quota is the total. The kept version has the old counts.
 	r.published(r.keep(r.rig.members))
-	r.check(r.KeepSeal(ctx, r.name, "old weights"))
+	r.check(publish.New(r.Client).KeepSeal(ctx, r.name, "old weights"))
 	next := blindtest.New(r.t)
-	r.published(r.PublishSealedBrain(ctx, next.Module, next.Model, client.SealTerms{Name: r.name}))
+	r.published(publish.New(r.Client).PublishSealedBrain(ctx, next.Module, next.Model,
+		publish.SealTerms{Name: r.name}))
 	if quota := r.sell(5).Seals[0].Quotas.Accounts[r.buyer.Address()]; quota != 25 {
 		r.t.Errorf("the new version has a quota of %d, want 25", quota)
 	}
@@ -229,18 +236,18 @@ func (r *reshareRig) linearModel() {
 	ctx, terms := r.t.Context(), allowing(1, 4)
 	terms.Name, terms.Members = "linear", r.rig.members[:2]
 	b := blindtest.New(r.t, func(b *blindtest.Brain) { b.Face.Linear = true })
-	old := r.published(r.PublishSealedBrain(ctx, b.Module, b.Model, terms))
+	old := r.published(publish.New(r.Client).PublishSealedBrain(ctx, b.Module, b.Model, terms))
 
 	// The refusal comes before the record that stops the buyers.
-	terms = client.SealTerms{Members: r.rig.members[2:], KeepRemainders: true}
-	_, err := r.SetSeal(ctx, "linear", terms)
+	terms = publish.SealTerms{Members: r.rig.members[2:], KeepRemainders: true}
+	_, err := publish.New(r.Client).SetSeal(ctx, "linear", terms)
 	wantSealError(r.t, err, client.ErrUsage, "--allow-copy")
-	if s := r.published(r.SealStatus(ctx, "linear")); s.Serial != old.Serial {
+	if s := r.published(publish.New(r.Client).SealStatus(ctx, "linear")); s.Serial != old.Serial {
 		r.t.Errorf("the refused change has published serial %d", s.Serial)
 	}
 
 	terms.AllowCopy = true
-	r.wantRemainder(r.published(r.SetSeal(ctx, "linear", terms)), 4, 4, 0)
+	r.wantRemainder(r.published(publish.New(r.Client).SetSeal(ctx, "linear", terms)), 4, 4, 0)
 }
 
 func (r *reshareRig) restoredStore() {
@@ -255,7 +262,7 @@ func (r *reshareRig) restoredStore() {
 }
 
 func (r *reshareRig) absentMember() {
-	reports := r.published(r.SealStatus(r.t.Context(), r.name)).Reports
+	reports := r.published(publish.New(r.Client).SealStatus(r.t.Context(), r.name)).Reports
 	stranded := uint64(10)
 	for _, report := range reports {
 		if report.Address == r.rig.members[0] {

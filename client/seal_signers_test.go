@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -47,7 +48,7 @@ func TestHostileAuthor(t *testing.T) {
 
 func (r authorRig) offer(t *testing.T, b *blindtest.Brain, name string, members ...abi.Address) {
 	t.Helper()
-	r.seal(t, r.author, b, client.SealTerms{Name: name, Members: members, Anybody: new(uint64(1e4))})
+	r.seal(t, r.author, b, publish.SealTerms{Name: name, Members: members, Anybody: new(uint64(1e4))})
 }
 
 func (r authorRig) pinned(name string) string {

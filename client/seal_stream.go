@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/garbled"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 )
 
 // A sealedStream is the [jobPlanner] of a sealed Brain. It connects the paid exchange to the
@@ -27,7 +28,7 @@ func (b *Brain) newSealedStream(
 	source := c.newSealSource(b.sealed.seal)
 	source.brain = b.sealed
 	cfg := exchange.Config{
-		Config: c.membersConfig(source, b.wallet), Name: b.name, Price: b.price,
+		Config: seals.MembersConfig(c.conn, source, b.wallet), Name: b.name, Price: b.price,
 		Renew: source.renew, CheckAlone: b.checkAlone,
 		OneNode: b.sealed.oneNode, Signers: b.sealed.signers,
 		Rows: table.Count, Together: table.Together, Memory: c.recentFreeMemory(),
@@ -162,7 +163,7 @@ func (s *sealedStream) open(ctx context.Context, answer *exchange.Answer) ([]Row
 	for i := range answers {
 		reply, _ := outcome.Replies[i].(sealedReply)
 		replies.List[i] = reply.Reply
-		replies.Cost = costAt(s.brain.wallet, outcome.Costs[i])
+		replies.Cost = outcome.Costs[i].Charge(s.brain.wallet)
 
 		row := replies.of(i)
 		answers[i] = RowAnswer{Result: row.result, Err: row.err, Cost: replies.Cost}

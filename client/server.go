@@ -60,3 +60,13 @@ func (c *Client) updateVoters(ctx context.Context) time.Duration {
 // RetryTimeout returns [Config.RetryTimeout] with its default applied. Unless it is positive, calls
 // do not wait for the end of an outage.
 func (c *Client) RetryTimeout() time.Duration { return c.conn.Transport.Link.Timeout }
+
+// LearnVoters adds the cluster's other voters to the nodes that the client fails over to, and drops
+// learned ones that have left. It returns the number of nodes that the client now knows, and the
+// number of voters. Call [Client.Connect] first, and do not call LearnVoters concurrently.
+//
+// A voter is added once it has accepted a call that is signed for this cluster. It must present the
+// self-signed certificate of the address that the cluster lists, or one from a trusted CA.
+func (c *Client) LearnVoters(ctx context.Context) (known, voters int, err error) {
+	return c.conn.Transport.LearnVoters(ctx)
+}

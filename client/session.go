@@ -35,7 +35,8 @@ type Session struct {
 func (b *Brain) NewSession() *Session {
 	c := b.client
 	s := &Session{brain: b, pool: newWarmPool(), exchange: exchange.NewSession(c.conn.Now)}
-	s.roster = members.NewRoster(&c.conn.Env, c.conn.Transport.DialMember, &c.conn.Transport.Link.Losses)
+	s.roster = members.NewRoster(&c.conn.Env, c.conn.Transport.DialMember,
+		&c.conn.Transport.Link.Losses)
 	s.pool.isolated = true
 	if b.sealed != nil {
 		s.keys = ckks.NewTable(b.ckksConfig(ckks.KeyScoresMax, nil))

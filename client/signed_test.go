@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -19,14 +20,14 @@ import (
 // without units and is told what to do with them.
 func TestUnitsNeedSignatures(t *testing.T) {
 	ctx, store := t.Context(), client.NewMemStore()
-	admin := openClient(t, "http://127.0.0.1:1", store)
+	operator := openClient(t, "http://127.0.0.1:1", store)
 	older := hosttest.Key(t)
 	node := hosttest.Start(t, time.Now, func(o *host.Options) {
-		o.Config.Admins = []abi.Address{admin.Address(), older.Address()}
-		o.Config.Account = admin.Address()
+		o.Config.Admins = []abi.Address{operator.Address(), older.Address()}
+		o.Config.Account = operator.Address()
 	})
-	admin = openClient(t, node.URL, store)
-	self, somebody := admin.Address(), hosttest.Key(t).Address()
+	operator = openClient(t, node.URL, store)
+	self, somebody := operator.Address(), hosttest.Key(t).Address()
 	author := &cerberusv1.SetRoleRequest{
 		Address: somebody[:], Role: cerberusv1.Role_ROLE_AUTHOR, Grant: true,
 	}
@@ -34,7 +35,7 @@ func TestUnitsNeedSignatures(t *testing.T) {
 		t.Fatalf("without units: %v", err)
 	}
 
-	err := admin.SetNetwork(ctx, &cerberusv1.Terms{Transfers: true})
+	err := admin.New(operator).SetNetwork(ctx, &cerberusv1.Terms{Transfers: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,41 +44,44 @@ func TestUnitsNeedSignatures(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "the typed data signature is missing") {
 		t.Errorf("an older program is told: %v", err)
 	}
-	if err := admin.SetRole(ctx, somebody, cerberusv1.Role_ROLE_AUTHOR, false); err != nil {
+	if err := admin.New(operator).SetRole(ctx, somebody, cerberusv1.Role_ROLE_AUTHOR,
+		false); err != nil {
 		t.Error(err)
 	}
-	if _, err := admin.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
+	if _, err := admin.New(operator).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
 		To: self[:], Amount: "5",
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := admin.Act(ctx, &typed.Send{To: somebody, Amount: 2 * typed.Unit}); err != nil {
+	if _, err := admin.New(operator).Act(ctx,
+		&typed.Send{To: somebody, Amount: 2 * typed.Unit}); err != nil {
 		t.Error(err)
 	}
 
 	// The node said itself for whom it works.
 	for nodes := []*cerberusv1.Node(nil); len(nodes) == 0 || len(nodes[0].GetAccount()) == 0; {
-		if nodes, err = admin.Nodes(ctx); err != nil {
+		if nodes, err = admin.New(operator).Nodes(ctx); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := admin.Act(ctx, &typed.SetBond{
+	if _, err := admin.New(operator).Act(ctx, &typed.SetBond{
 		Node: node.Address(), Amount: typed.Unit,
 	}); err != nil {
 		t.Error(err)
 	}
 
 	// Another client hands in what a wallet signed, once.
-	d, err := admin.TypedData(ctx, older.Address(), &typed.Send{To: somebody, Amount: typed.Unit})
+	d, err := admin.New(operator).TypedData(ctx, older.Address(),
+		&typed.Send{To: somebody, Amount: typed.Unit})
 	if err != nil {
 		t.Fatal(err)
 	}
 	sig := older.Sign(d.Digest())
 	sig[64] += 27
-	if _, err := admin.ActSigned(ctx, d, sig[:]); !errors.Is(err, client.ErrRefused) {
+	if _, err := admin.New(operator).ActSigned(ctx, d, sig[:]); !errors.Is(err, client.ErrRefused) {
 		t.Errorf("units of an empty account: %v", err)
 	}
-	purse, err := admin.Account(ctx, somebody)
+	purse, err := operator.Account(ctx, somebody)
 	if err != nil || purse.GetFree() != "2" {
 		t.Errorf("it has %v, %v", purse, err)
 	}

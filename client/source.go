@@ -10,7 +10,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
-	"github.com/cerberus-host/cerberus/client/internal/connection"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -78,21 +77,9 @@ func readArtefact(path string, limit int64) (_ []byte, err error) {
 	return data, nil
 }
 
-// held finds a blob in the client's own store.
-func (c *Client) held(d abi.Digest, limit int64) ([]byte, error) {
-	data, err := c.conn.Store.Read(connection.CacheName(d))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(data)) > limit || !abi.SumDigest(data).Equal(d) {
-		return nil, fmt.Errorf("%s in the cache is corrupt: %w", d.Short(), fs.ErrNotExist)
-	}
-	return data, nil
-}
-
 // find looks for a blob in the store first, then in sources, in their order.
 func (c *Client) find(d abi.Digest, limit int64, sources []Source) ([]byte, error) {
-	for _, s := range append([]Source{c.held}, sources...) {
+	for _, s := range append([]Source{c.conn.Held}, sources...) {
 		data, err := s(d, limit)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/connection"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/startup"
 )
@@ -19,7 +20,7 @@ func (c *Client) connectToOpen(
 	if err != nil || startup.PassOf(ctx) == "" || !startup.MayBeIncomplete(conn.Status) {
 		return conn, err
 	}
-	if _, err := c.findSeal(ctx, name); err == nil {
+	if _, err := seals.Find(ctx, c.conn, name); err == nil {
 		return conn, nil
 	}
 

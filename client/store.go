@@ -92,7 +92,8 @@ func (d *DirStore) Read(name string) (_ []byte, err error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%w: %s is not a file", ErrStore, path)
 	}
-	mounted := info.Mode().Perm() == 0o440 && (name == connection.IdentityFile || name == connection.LockFile)
+	mounted := info.Mode().Perm() == 0o440 &&
+		(name == connection.IdentityFile || name == connection.LockFile)
 	if isShared(info.Mode()) && !mounted {
 		return nil, fmt.Errorf("%w: other users can read or change %s: run chmod 600 on it", ErrStore,
 			path)

@@ -6,11 +6,12 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/codec"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 )
 
 // RankMembers returns the members in the order in which the client tries them.
 func (c *Client) RankMembers(s *Seal) (ranked []abi.Address) {
-	for _, m := range c.newRound(s, nil).Members {
+	for _, m := range seals.NewRound(c.conn, s, nil).Members {
 		ranked = append(ranked, m.Address)
 	}
 	return ranked

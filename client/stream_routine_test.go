@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -53,9 +54,9 @@ func (r *streamRig) reopen(
 	return c, b
 }
 
-func (r *streamRig) set(t *testing.T, name string, terms client.SealTerms) {
+func (r *streamRig) set(t *testing.T, name string, terms publish.SealTerms) {
 	t.Helper()
-	if _, err := r.author.SetSeal(t.Context(), name, terms); err != nil {
+	if _, err := publish.New(r.author).SetSeal(t.Context(), name, terms); err != nil {
 		t.Error(err)
 	}
 }
@@ -64,13 +65,15 @@ func (r *streamRig) set(t *testing.T, name string, terms client.SealTerms) {
 func (r *streamRig) release(t *testing.T, u *buyer, suffixes ...string) {
 	t.Helper()
 	for _, suffix := range suffixes {
-		if _, err := r.author.CopySeal(t.Context(), u.terms.Name, u.terms.Name+suffix); err != nil {
+		if _, err := publish.New(r.author).CopySeal(t.Context(), u.terms.Name,
+			u.terms.Name+suffix); err != nil {
 			t.Error(err)
 		}
 		r.slots++
 	}
 	b := blindtest.New(t)
-	if _, err := r.author.PublishSealedBrain(t.Context(), b.Module, b.Model, u.terms); err != nil {
+	if _, err := publish.New(r.author).PublishSealedBrain(t.Context(), b.Module, b.Model,
+		u.terms); err != nil {
 		t.Error(err)
 	}
 }
@@ -93,7 +96,7 @@ func (r *streamRig) rowOutlastsSale(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u.beforeCall(func() { r.set(t, u.terms.Name, client.SealTerms{Price: "0.01"}) })
+	u.beforeCall(func() { r.set(t, u.terms.Name, publish.SealTerms{Price: "0.01"}) })
 	got, err := b.Ask(t.Context(), []byte(`{"x": 1}`))
 	if err != nil || got.Price != "0.01" || got.Receipt == nil {
 		t.Fatalf("%+v, %v", got, err)
@@ -108,7 +111,7 @@ func (r *streamRig) followsRelease(t *testing.T) {
 	_, pinned := r.reopen(t, u, u.store, u.terms.Name+"@"+u.brain.Module().String())
 	u.afterAnswer(1, func(abi.Address) {
 		r.release(t, u, "-a", "-b")
-		r.set(t, u.terms.Name+"-a", client.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 0}})
+		r.set(t, u.terms.Name+"-a", publish.SealTerms{Allow: map[abi.Address]uint64{u.Address(): 0}})
 	})
 	if err := u.brain.AskStream(t.Context(), y.stream(t, 80, blockX)); err != nil {
 		t.Fatal(err)
@@ -202,7 +205,7 @@ func (r *streamRig) fetchesAboveLimit(t *testing.T) {
 	table := y.stream(t, 16, blockX)
 	table.Journal = "run"
 	interrupt(t, u.brain, table)
-	r.set(t, u.terms.Name, client.SealTerms{Price: "2"})
+	r.set(t, u.terms.Name, publish.SealTerms{Price: "2"})
 	_, b := r.reopen(t, u, u.store, u.terms.Name)
 	if n := b.RecordedQuestions(table); n != 16 {
 		t.Errorf("%d questions are recorded", n)

@@ -21,6 +21,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -37,7 +39,7 @@ type buyer struct {
 	*client.Client
 
 	brain *client.Brain
-	terms client.SealTerms
+	terms publish.SealTerms
 	store client.Store
 	base  http.RoundTripper
 	// refusals is the number of further vouchers for which members claim not to be ready.
@@ -130,13 +132,13 @@ func (r *streamRig) sellBrain(
 	u.Client = r.userBy(client.Config{Store: u.store, Transport: u, RetryTimeout: 5 * time.Minute})
 	r.slots++
 	payer := u.Address()
-	u.terms = client.SealTerms{
+	u.terms = publish.SealTerms{
 		Name: fmt.Sprint("risk", r.slots), Members: r.members[:members], Brain: r.slots, Price: price,
 		Allow: map[abi.Address]uint64{payer: quota},
 	}
-	_, err := r.author.PublishSealedBrain(t.Context(), brain.Module, brain.Model, u.terms)
+	_, err := publish.New(r.author).PublishSealedBrain(t.Context(), brain.Module, brain.Model, u.terms)
 	if err == nil {
-		_, err = r.author.IssueUnits(t.Context(),
+		_, err = admin.New(r.author).IssueUnits(t.Context(),
 			&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1000"})
 	}
 	if err == nil {
@@ -203,7 +205,7 @@ func newStreamRig(t *testing.T) *streamRig {
 	t.Helper()
 	memory := func(o *host.Options) { o.Config.SealMemoryBytes = 1 << 30 }
 	r := &streamRig{memberRig: startMembers(t, 4, 4, memory)}
-	err := r.author.SetNetwork(t.Context(), &cerberusv1.Terms{
+	err := admin.New(r.author).SetNetwork(t.Context(), &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 25, OwnerShare: 75,
 	})
 	if err != nil {
@@ -409,7 +411,7 @@ func (r *streamRig) resumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	u.around = nil
-	if _, err := r.author.SetSeal(t.Context(), u.terms.Name, u.terms); err != nil {
+	if _, err := publish.New(r.author).SetSeal(t.Context(), u.terms.Name, u.terms); err != nil {
 		t.Fatal(err)
 	}
 	full := errors.New("the disk is full")
@@ -432,7 +434,7 @@ func (r *streamRig) resumes(t *testing.T) {
 func (r *streamRig) outlastsNewSeal(t *testing.T) {
 	u, y := r.sell(t, 2, "0.01", 10*64), new(tally)
 	u.afterAnswer(3, func(abi.Address) {
-		if _, err := r.author.SetSeal(t.Context(), u.terms.Name, u.terms); err != nil {
+		if _, err := publish.New(r.author).SetSeal(t.Context(), u.terms.Name, u.terms); err != nil {
 			t.Error(err)
 		}
 	})

@@ -2,6 +2,7 @@ package client
 
 import (
 	"encoding/json"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -100,3 +101,20 @@ const common = "the story is a long and funny one about people who never have en
 func commonWords(bytes int) string {
 	return strings.Repeat(common, bytes/len(common)+1)[:bytes]
 }
+
+// SampleRequest returns a synthetic request that fits the Brain's schema, for checking that a
+// cluster answers. The Brain may decline it, or find its numbers out of range.
+func (b *Brain) SampleRequest() ([]byte, error) {
+	combinations := b.manifest.Combinations()
+	if len(combinations) == 0 {
+		return nil, fmt.Errorf("%w: Brain %s accepts no public arguments", ErrRefused, b.name)
+	}
+	inputs := b.texts.Words("", b.manifest).Inputs
+	return syntheticRequest(b.manifest, b.texts, combinations[0], func(bytes int) string {
+		return commonWords(min(bytes, sampleTextBytes))
+	}, func(name string) float64 { return numberWithin(inputs[name].Range) })
+}
+
+// sampleTextBytes is the length of the texts in a sample request.
+const sampleTextBytes = 40
+

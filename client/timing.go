@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/language"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
@@ -151,7 +153,7 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 
 	goruntime.LockOSThread()
 	defer goruntime.UnlockOSThread()
-	work := b.client.effort()
+	work := b.client.conn.Effort()
 	if p.Shared {
 		var warm bool
 		if s.module, warm = pool.get(guest, of.phase); warm && limit.Warm > 0 {
@@ -166,8 +168,8 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 		runs(s)
 	}
 	total += of.other
-	needed := levelFor(work.spent(s.charged), total)
-	work.useUp(ctx, total<<max(level, needed))
+	needed := levelFor(work.Spent(s.charged), total)
+	work.UseUp(ctx, total<<max(level, needed))
 	if needed <= level {
 		needed = 0 // it did not show, so it must not affect later questions
 	}
@@ -317,7 +319,7 @@ func (c *calibration) err(ctx context.Context) error {
 		return fmt.Errorf("calibrate the module's budgets: %w", err)
 	}
 	if c.interrupted != nil {
-		return sandboxError("calibrate the module's budgets", c.interrupted)
+		return base.SandboxError("calibrate the module's budgets", c.interrupted)
 	}
 	return nil
 }
@@ -344,7 +346,7 @@ func (b *Brain) syntheticRequest(
 	args abi.Args, text func(bytes int) string,
 ) (*hostcall.Request, int, error) {
 	if b.language != nil {
-		req, size := longMessage(b.manifest, text)
+		req, size := language.LongMessage(b.manifest, text)
 		return req, size, nil
 	}
 	doc, err := longRequest(b.manifest, b.texts, args, text)
@@ -375,19 +377,19 @@ func (b *Brain) measure(run func(*runtime.Module), room time.Duration) budget {
 		initGas = gas
 		return 0, errGasLimit // discards the instance
 	}))
-	work, began, ended := b.client.effort(), time.Duration(0), time.Duration(0)
+	work, began, ended := b.client.conn.Effort(), time.Duration(0), time.Duration(0)
 	run(b.sandbox.Supervised(func(gas uint64) (uint64, error) {
 		if began == 0 {
-			began = work.spent(gas)
+			began = work.Spent(gas)
 		}
 		return math.MaxUint64, nil
-	}).Observed(func(r runtime.Report) { ended = work.spent(r.Gas) }))
-	again, gas := b.client.effort(), uint64(0)
+	}).Observed(func(r runtime.Report) { ended = work.Spent(r.Gas) }))
+	again, gas := b.client.conn.Effort(), uint64(0)
 	run(b.sandbox.Observed(func(r runtime.Report) { gas = r.Gas }))
 	guestGas := gasFactor * (gas - min(gas, initGas))
 	return budget{
 		Guest: 2*(ended-began) + room, Around: began*3/2 + endingRoom,
-		Again: 2*again.spent(gas) + againRoom,
+		Again: 2*again.Spent(gas) + againRoom,
 		Gas:   guestGas + gasFor(room), GasAgain: guestGas + gasFor(againRoom),
 	}
 }

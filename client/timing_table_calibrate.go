@@ -152,20 +152,20 @@ func (b *Brain) measureShared(
 		s := &share{brain: b, module: m, shared: true, each: math.MaxInt64, left: math.MaxInt64}
 		row(s) // it parses the recipe
 
-		work, before, runs := b.client.effort(), s.charged, 0
+		work, before, runs := b.client.conn.Effort(), s.charged, 0
 		for ; runs < tableRuns && s.charged-before < tableGas; runs++ {
 			row(s)
 		}
 		gas := s.charged - before
-		l.Again = 2*work.spent(gas)/time.Duration(runs) + tableRoom
+		l.Again = 2*work.Spent(gas)/time.Duration(runs) + tableRoom
 		l.GasAgain = gasFactor*gas/uint64(runs) + gasFor(tableRoom)
 
 		// The guest's heap has now grown to its size.
-		work, before = b.client.effort(), s.charged
+		work, before = b.client.conn.Effort(), s.charged
 		for range runs {
 			row(s)
 		}
-		l.Warm = 2 * work.spent(s.charged-before) / time.Duration(runs)
+		l.Warm = 2 * work.Spent(s.charged-before) / time.Duration(runs)
 	})
 	return l
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
@@ -25,9 +26,9 @@ type countedEffort struct {
 	padded *time.Duration
 }
 
-func (e countedEffort) spent(gas uint64) time.Duration { return e.count(gas) }
+func (e countedEffort) Spent(gas uint64) time.Duration { return e.count(gas) }
 
-func (e countedEffort) useUp(_ context.Context, budget time.Duration) { *e.padded = budget }
+func (e countedEffort) UseUp(_ context.Context, budget time.Duration) { *e.padded = budget }
 
 func newTestClient(t *testing.T) *Client {
 	t.Helper()
@@ -61,7 +62,7 @@ func TestOnlyASingleWarmRowOfTreesHasLessRoom(t *testing.T) {
 			sandbox: new(runtime.Module),
 		}
 		var padded time.Duration
-		b.client.effort = func() effort {
+		b.client.conn.Effort = func() effort.Meter {
 			return countedEffort{func(uint64) time.Duration { return c.spent }, &padded}
 		}
 
@@ -152,7 +153,7 @@ func TestUnusualRowsFitTheBudget(t *testing.T) {
 	ctx, b := t.Context(), wideModel(t)
 
 	const allocationTime = time.Microsecond
-	b.client.effort = func() effort {
+	b.client.conn.Effort = func() effort.Meter {
 		began := allocations()
 		return countedEffort{func(gas uint64) time.Duration {
 			return time.Duration(gas/gasPerNanosecond) + time.Duration(allocations()-began)*allocationTime

@@ -262,7 +262,7 @@ func (c *Client) findModule(
 	}
 	sandbox, err := c.sandbox.Load(ctx, code)
 	if err != nil {
-		return nil, sandboxError("load module", err)
+		return nil, base.SandboxError("load module", err)
 	}
 	var model fhe.Model
 	if m.Model != nil {

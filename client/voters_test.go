@@ -69,7 +69,8 @@ func (v *testVoter) GetStatus(
 	context.Context, *cerberusv1.GetStatusRequest,
 ) (*cerberusv1.GetStatusResponse, error) {
 	return &cerberusv1.GetStatusResponse{
-		Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes), NodeAddress: v.record.GetAddress(),
+		Ready: true, ClusterId: make([]byte, connection.ClusterIDBytes),
+		NodeAddress: v.record.GetAddress(),
 	}, nil
 }
 

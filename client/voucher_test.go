@@ -70,7 +70,7 @@ func newCashier(t *testing.T, price string, p Payment) *cashier {
 }
 
 func (n *cashier) meter() *voucher.Meter {
-	return n.brain.newMeter(transport.Node{URL: "http://127.0.0.1:1", Address: abi.Address{3}})
+	return (languageHost{n.brain}).NewMeter(transport.Node{URL: "http://127.0.0.1:1", Address: abi.Address{3}})
 }
 
 func (n *cashier) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -248,7 +248,7 @@ func TestMeterNeedsConsent(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := newCashier(t, "0.05", p)
 			// Without an address the meter would have to ask for the node's status first.
-			m, start := n.brain.newMeter(transport.Node{URL: "http://127.0.0.1:1"}), time.Now()
+			m, start := (languageHost{n.brain}).NewMeter(transport.Node{URL: "http://127.0.0.1:1"}), time.Now()
 			if _, err := m.Spend(t.Context(), 1); !errors.Is(err, ErrPrice) || time.Since(start) > 0 {
 				t.Errorf("%+v: %v after %s", p, err, time.Since(start))
 			}

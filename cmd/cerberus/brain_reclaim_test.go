@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -36,16 +37,18 @@ func TestReclaim(t *testing.T) {
 	check(err)
 	defer c.Close()
 	terms, err := billing.PresetTerms("community")
-	check(errors.Join(err, c.SetNetwork(ctx, terms)))
+	check(errors.Join(err, admin.New(c).SetNetwork(ctx, terms)))
 	owner := c.Address()
-	_, err = c.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: owner[:], Amount: "102400000"})
+	_, err = admin.New(c).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: owner[:],
+		Amount: "102400000"})
 	check(err)
 	for range abi.BrainsMax {
-		_, err := c.Act(ctx, &typed.MintBrain{Route: "stake", MaxCost: typed.Amount(ledger.StakePrice)})
+		_, err := admin.New(c).Act(ctx, &typed.MintBrain{Route: "stake",
+			MaxCost: typed.Amount(ledger.StakePrice)})
 		check(err)
 	}
 	daysAgo.Store(31)
-	_, err = c.ReclaimBrain(ctx, 17)
+	_, err = admin.New(c).ReclaimBrain(ctx, 17)
 	check(err)
 	daysAgo.Store(0)
 	for _, step := range [][2]string{

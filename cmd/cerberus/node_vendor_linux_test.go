@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -38,11 +39,11 @@ func publishEarlier(t *testing.T, home string) (dir string) {
 	})
 	c, b := open(n.URL), blindtest.New(t)
 	for name, valid := range map[string]time.Duration{"risk": 0, "ending": 47 * 24 * time.Hour} {
-		_, err := c.PublishSealedBrain(t.Context(), b.Module, b.Model,
-			client.SealTerms{Name: name, Valid: valid})
+		_, err := publish.New(c).PublishSealedBrain(t.Context(), b.Module, b.Model,
+			publish.SealTerms{Name: name, Valid: valid})
 		check(err)
 	}
-	check(c.KeepSeal(t.Context(), "risk", "kept"))
+	check(publish.New(c).KeepSeal(t.Context(), "risk", "kept"))
 	check(n.Close())
 	return dir
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/offer"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -236,7 +237,8 @@ func (m *market) needsTwoSigners(t *testing.T, _ string) {
 	mustSucceed(t, err)
 
 	m.publish(t, "--own-nodes --keep-previous old")
-	_, err = m.vendor.SetSeal(t.Context(), "old", client.SealTerms{Members: m.members[:1]})
+	_, err = publish.New(m.vendor).SetSeal(t.Context(), "old",
+		publish.SealTerms{Members: m.members[:1]})
 	mustSucceed(t, err)
 
 	_, err = open.Ask(t.Context(), []byte(`{"x": 0}`))

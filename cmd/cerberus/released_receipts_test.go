@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/fixtures"
@@ -43,7 +44,7 @@ func TestReleasedReceipts(t *testing.T) {
 		req := &cerberusv1.GetReceiptRequest{
 			Which: &cerberusv1.GetReceiptRequest_Number{Number: want.Receipt},
 		}
-		resp, err := c.BookedReceipt(t.Context(), req)
+		resp, err := admin.New(c).BookedReceipt(t.Context(), req)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -55,7 +56,7 @@ func TestReleasedReceipts(t *testing.T) {
 		if got != want {
 			t.Errorf("got receipt %+v, want %+v", got, want)
 		}
-		booked, err := c.Booked(t.Context(), req)
+		booked, err := admin.New(c).Booked(t.Context(), req)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -76,22 +77,22 @@ func TestRepairOfReleasedState(t *testing.T) {
 	now := clockFrom(2024, &waited)
 	c, _ := openReleased(t, dir, now)
 	write := func() error {
-		return c.SetRole(t.Context(), abi.Address{1}, cerberusv1.Role_ROLE_CLIENT, true)
+		return admin.New(c).SetRole(t.Context(), abi.Address{1}, cerberusv1.Role_ROLE_CLIENT, true)
 	}
 	if write() == nil {
 		t.Fatal("a write succeeded although log time is ahead")
 	}
-	if _, err := c.RaiseLevel(t.Context(), 0); err != nil {
+	if _, err := admin.New(c).RaiseLevel(t.Context(), 0); err != nil {
 		t.Fatal(err)
 	}
-	if resp, err := c.SetTime(t.Context()); err != nil || !resp.GetChanged() {
+	if resp, err := admin.New(c).SetTime(t.Context()); err != nil || !resp.GetChanged() {
 		t.Fatal(resp, err)
 	}
 	waited.Store(int64(10 * time.Minute)) // admin commands pause in a cluster with units
 	if err := write(); err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.Time(t.Context())
+	got, err := admin.New(c).Time(t.Context())
 	if off := time.UnixMilli(got.GetLogTimeMs()).Sub(now()); err != nil || off.Abs() > time.Hour {
 		t.Errorf("log time is off by %s (%v)", off, err)
 	}

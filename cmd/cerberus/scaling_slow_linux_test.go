@@ -23,7 +23,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 )
@@ -279,7 +279,7 @@ func TestScalingGuide(t *testing.T) {
 
 	joining := c.keepCalling(600, c.grow)
 	members := c.members()
-	var set client.SealStatus
+	var set publish.SealStatus
 	changing := c.keepCalling(200, func() {
 		c.decode(&set, "vendor", "seal", "set", "risk", "--member", members, "--keep-remainders")
 	})
@@ -306,9 +306,9 @@ func TestScalingGuide(t *testing.T) {
 	c.useUp(70)
 	c.check(errors.Join(server.Process.Signal(syscall.SIGTERM), server.Wait()))
 
-	var shown client.SealStatus
+	var shown publish.SealStatus
 	c.decode(&shown, "vendor", "seal", "show", "risk")
-	idle := slices.ContainsFunc(shown.Reports, func(r client.MemberReport) bool {
+	idle := slices.ContainsFunc(shown.Reports, func(r publish.MemberReport) bool {
 		return r.Asked[set.Remainders.Accounts[0].Account] == 0
 	})
 	if len(shown.Reports) != 7 || idle {

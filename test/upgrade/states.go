@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host/identity"
 )
 
@@ -87,7 +88,7 @@ func backups(ctx context.Context, clients []*client.Client) ([][]byte, error) {
 		go func() {
 			defer func() { done <- struct{}{} }()
 			var backup []byte
-			if backup, errs[i] = c.Backup(ctx); errs[i] != nil {
+			if backup, errs[i] = admin.New(c).Backup(ctx); errs[i] != nil {
 				return
 			}
 			at := bytes.Index(backup, []byte(stateMagic))

@@ -2,6 +2,8 @@ package connection
 
 import (
 	"context"
+	"fmt"
+	"io/fs"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -39,3 +41,15 @@ func (c *Conn) Cached(ctx context.Context, d abi.Digest, limit int64) ([]byte, e
 
 // CacheName returns the name of a cached blob in the store.
 func CacheName(d abi.Digest) string { return "cache/blobs/" + base.HexName(d) }
+
+// Held finds a blob in the client's own store.
+func (c *Conn) Held(d abi.Digest, limit int64) ([]byte, error) {
+	data, err := c.Store.Read(CacheName(d))
+	if err != nil {
+		return nil, err
+	}
+	if int64(len(data)) > limit || !abi.SumDigest(data).Equal(d) {
+		return nil, fmt.Errorf("%s in the cache is corrupt: %w", d.Short(), fs.ErrNotExist)
+	}
+	return data, nil
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -24,6 +25,9 @@ type Config struct {
 // A Conn is one identity's connection to one cluster. It is safe for concurrent use.
 type Conn struct {
 	base.Env
+
+	// Effort starts to measure the CPU time of the calling thread. Tests replace it.
+	Effort func() effort.Meter
 
 	// Node has the base URLs of the nodes as the user gave them, and Addresses has each one.
 	Node      string
@@ -67,6 +71,7 @@ func New(cfg Config) (*Conn, error) {
 		overlay: &overlayStore{Store: cfg.Env.Store}, stale: cfg.Transport.MaxStaleness > 0,
 	}
 	c.Store = tellingStore{c.overlay}
+	c.Effort = func() effort.Meter { return effort.Begin(c.Now) }
 	if c.Identity == nil {
 		if c.Identity, err = c.loadIdentity(); err != nil {
 			return nil, err

@@ -38,7 +38,8 @@ func TestPinsHoldUntilAccepted(t *testing.T) {
 		{one, clusterA, false, true},
 	} {
 		err := c.PinModule(step.cluster, "brain", step.digest, step.accept)
-		if errors.Is(err, base.ErrChanged) != step.changed || errors.Is(err, base.ErrRefused) != step.changed {
+		if errors.Is(err, base.ErrChanged) != step.changed ||
+			errors.Is(err, base.ErrRefused) != step.changed {
 			t.Errorf("step %d: %v", i, err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "--accept-new") {
@@ -151,7 +152,8 @@ func TestClusterKeepsItsSetup(t *testing.T) {
 		{one, false, false},
 	} {
 		err := c.PinSetup(clusterA, step.setup, step.accept)
-		if errors.Is(err, base.ErrChanged) != step.changed || errors.Is(err, base.ErrRefused) != step.changed {
+		if errors.Is(err, base.ErrChanged) != step.changed ||
+			errors.Is(err, base.ErrRefused) != step.changed {
 			t.Errorf("step %d: %v", i, err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "--accept-new") {

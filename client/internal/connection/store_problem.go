@@ -37,7 +37,8 @@ func (s tellingStore) List(prefix string) ([]string, error) {
 	return names, storeProblem(prefix, err)
 }
 
-// storeProblem attaches [base.ProblemStore] to an error, unless that only reports whether a file exists.
+// storeProblem attaches [base.ProblemStore] to an error, unless that only reports whether a file
+// exists.
 func storeProblem(name string, err error) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist) {
 		return err

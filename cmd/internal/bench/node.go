@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -105,10 +106,10 @@ func (b *bench) install(
 	for i, file := range b.brains {
 		number := abi.BrainID(i + 1)
 		d, err := timed(func() error {
-			if _, err := c.Register(ctx, number, file.Module, file.Model); err != nil {
+			if _, err := admin.New(c).Register(ctx, number, file.Module, file.Model); err != nil {
 				return err
 			}
-			return c.Activate(ctx, number, abi.SumDigest(file.Module))
+			return admin.New(c).Activate(ctx, number, abi.SumDigest(file.Module))
 		})
 		if err != nil {
 			return fmt.Errorf("register %s: %w", file.Name, err)

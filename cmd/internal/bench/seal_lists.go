@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
@@ -112,7 +113,7 @@ func (r *listRun) publish(ctx context.Context) error {
 		return err
 	}
 	defer author.Close()
-	_, err = author.PublishList(ctx, file, report.Bytes, key.Bytes(), client.SealTerms{
+	_, err = publish.New(author).PublishList(ctx, file, report.Bytes, key.Bytes(), publish.SealTerms{
 		Anybody: new(uint64(r.keys + listAsksMax + 1)),
 	})
 	return err

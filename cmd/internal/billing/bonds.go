@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -37,13 +38,13 @@ func Uncovered(n *cerberusv1.GetNetworkResponse, price string) (string, error) {
 // NodeBonds returns the terms and books without the bonds of pools, which cover no node's tasks. If
 // an admitted pool mines, the terms ask for no bond.
 func NodeBonds(ctx context.Context, c *client.Client) (*cerberusv1.GetNetworkResponse, error) {
-	n, err := c.Network(ctx)
+	n, err := admin.New(c).Network(ctx)
 	if err != nil || n.GetTerms().GetBondPrices() == 0 || n.GetBooks() == nil {
 		return n, err
 	}
 
 	bonds, err := QuantityOf(n.GetBooks().GetBonded()).Units()
-	pools, _ := c.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	pools, _ := admin.New(c).Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, p := range pools.GetPools() {
 		bond, _ := typed.ParseAmount(p.GetBond())
 		bonds -= min(bonds, bond)

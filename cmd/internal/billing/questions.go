@@ -70,7 +70,7 @@ type Receipts = func(
 	context.Context, *cerberusv1.ListReceiptsRequest, func(*cerberusv1.Receipt) error,
 ) (oldest uint64, err error)
 
-// Names provides the names of modules, seals and nodes; a [client.Client] does.
+// Names provides the names of modules, seals and nodes; an admin.Client does.
 type Names interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 	Nodes(ctx context.Context) ([]*cerberusv1.Node, error)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -76,7 +77,7 @@ func (r *Reconciliation) Covers(s *client.Seal) bool {
 
 // Add includes a member's report about a seal, and with quotas also the seal's quotas. A sale
 // raises those of all versions alike, so the highest one is the number of rows sold.
-func (r *Reconciliation) Add(s *client.Seal, u client.SealUsage, quotas bool) {
+func (r *Reconciliation) Add(s *client.Seal, u publish.SealUsage, quotas bool) {
 	id, member := order.SealSubject(s.Author, s.Name), u.Member.String()
 	if r.seals[id] = s.Name; u.Err != nil {
 		r.lacks(fmt.Sprintf("member %s did not report: %v", member, u.Err))

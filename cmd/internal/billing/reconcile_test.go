@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -50,7 +51,7 @@ func TestReconcile(t *testing.T) {
 	} {
 		r := NewReconciliation(author)
 		for _, name := range []string{"risk", "kept"} {
-			for _, u := range []client.SealUsage{
+			for _, u := range []publish.SealUsage{
 				{Member: abi.Address{8}, Asked: map[abi.Address]uint64{buyer: 30, author: 5}},
 				{Member: abi.Address{9}, Asked: map[abi.Address]uint64{buyer: 20}, Err: c.absent},
 			} {

@@ -15,7 +15,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Cluster is what a statement is made of; a [client.Client] is one.
+// Cluster is what a statement is made of; an admin.Client is one.
 type Cluster interface {
 	Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error)
 	BookedReceipts(

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -17,12 +18,12 @@ type VerifiedReceipt struct {
 	// Checkpoint is the signed root that covers the receipt.
 	Checkpoint *receipt.Checkpoint
 
-	booked *client.Booked
+	booked *admin.Booked
 	proven *receipt.Verified
 }
 
 // VerifyReceipt checks the proof of a receipt against a list of voters.
-func VerifyReceipt(b *client.Booked, voters []abi.Address) (*VerifiedReceipt, error) {
+func VerifyReceipt(b *admin.Booked, voters []abi.Address) (*VerifiedReceipt, error) {
 	proven, err := b.Verify(voters)
 	if err != nil {
 		return nil, err
@@ -38,7 +39,7 @@ func VerifyReceipt(b *client.Booked, voters []abi.Address) (*VerifiedReceipt, er
 
 // FetchReceipt gets a receipt from the cluster, and verifies it.
 func FetchReceipt(ctx context.Context, c *client.Client, number uint64) (*VerifiedReceipt, error) {
-	b, err := c.Booked(ctx, &cerberusv1.GetReceiptRequest{
+	b, err := admin.New(c).Booked(ctx, &cerberusv1.GetReceiptRequest{
 		Which: &cerberusv1.GetReceiptRequest_Number{Number: number},
 	})
 	if err != nil {

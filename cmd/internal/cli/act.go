@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -59,7 +60,7 @@ func (env *Env) Act(
 		}
 		return env.WithClient(func(ctx context.Context, conn *Conn, _ []string) error {
 			if !from.IsZero() {
-				d, err := conn.TypedData(ctx, from, what)
+				d, err := admin.New(conn.Client).TypedData(ctx, from, what)
 				if err != nil {
 					return err
 				}
@@ -73,7 +74,7 @@ func (env *Env) Act(
 				return env.Printf("%s", text)
 			}
 
-			resp, err := conn.Act(ctx, what)
+			resp, err := admin.New(conn.Client).Act(ctx, what)
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
@@ -91,7 +92,7 @@ func (env *Env) CompleteNodes(
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	return env.offer(func(ctx context.Context, conn *Conn) ([]cobra.Completion, error) {
-		nodes, err := conn.Nodes(ctx)
+		nodes, err := admin.New(conn.Client).Nodes(ctx)
 		var list []cobra.Completion
 		for _, n := range nodes {
 			list = append(list, cobra.CompletionWithDesc("0x"+hex.EncodeToString(n.GetAddress()),
@@ -106,7 +107,7 @@ func (env *Env) completeRegions(
 	c *cobra.Command, args []string, typed string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
 	return env.offer(func(ctx context.Context, conn *Conn) ([]cobra.Completion, error) {
-		nodes, err := conn.Nodes(ctx)
+		nodes, err := admin.New(conn.Client).Nodes(ctx)
 		var regions []cobra.Completion
 		for _, n := range nodes {
 			if n.GetRegion() != "" {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -31,7 +32,7 @@ type AuditRecord struct {
 
 // ReadAudit returns the retained records whose numbers are above after.
 func ReadAudit(ctx context.Context, c *client.Client, after uint64) ([]AuditRecord, error) {
-	list, _, err := c.AuditRecords(ctx, after)
+	list, _, err := admin.New(c).AuditRecords(ctx, after)
 	if err != nil {
 		return nil, err
 	}

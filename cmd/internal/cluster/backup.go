@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -55,7 +56,7 @@ func (b *Backup) Data() []byte { return b.data }
 
 // ReadBackup reads a backup from a file, and checks all of it.
 func ReadBackup(file string) (*Backup, error) {
-	data, err := userfile.Read(file, client.BackupBytesMax)
+	data, err := userfile.Read(file, admin.BackupBytesMax)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func ReadBackup(file string) (*Backup, error) {
 
 // SaveBackup writes a backup of a running cluster to a new file.
 func SaveBackup(ctx context.Context, c *client.Client, file string) (*Backup, error) {
-	data, err := c.Backup(ctx)
+	data, err := admin.New(c).Backup(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -43,7 +44,7 @@ func ReadLevels(ctx context.Context, c *client.Client, acceptNew bool) (*Levels,
 
 	unheard := func(n *cerberusv1.Node) bool { return n.GetAlive() && n.GetVersion() == "" }
 	for {
-		nodes, err := c.Nodes(ctx)
+		nodes, err := admin.New(c).Nodes(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -152,5 +153,5 @@ func Upgrade(
 			return 0, err
 		}
 	}
-	return c.RaiseLevel(ctx, level)
+	return admin.New(c).RaiseLevel(ctx, level)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -24,7 +25,7 @@ var ErrNoSurvey = errors.New(
 func RemovalRisks(
 	ctx context.Context, c *client.Client, node abi.Address, force bool,
 ) ([]string, error) {
-	nodes, err := c.Nodes(ctx)
+	nodes, err := admin.New(c).Nodes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -34,12 +35,12 @@ func RemovalRisks(
 		return nil, usage.Errorf("%s is not a member: see `cerberus cluster nodes`", node)
 	}
 
-	before, err := c.Health(ctx)
+	before, err := admin.New(c).Health(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	after, err := c.HealthAfterRemoval(ctx, node, force)
+	after, err := admin.New(c).HealthAfterRemoval(ctx, node, force)
 	if err != nil {
 		return nil, err
 	}

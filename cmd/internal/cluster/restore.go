@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
 	"github.com/cerberus-host/cerberus/internal/remedy"
 )
@@ -13,7 +14,7 @@ import (
 // Changes returns what restoring the backup would change in the client's cluster. There are no
 // changes if the backup is of another cluster, because the node refuses that restore.
 func (b *Backup) Changes(ctx context.Context, c *client.Client) ([]rollback.Change, error) {
-	data, err := c.Backup(ctx)
+	data, err := admin.New(c).Backup(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ type MissingPart struct {
 
 // FindGaps asks a cluster that has restored the backup for what it lacks.
 func (b *Backup) FindGaps(ctx context.Context, c *client.Client) (Gaps, error) {
-	h, err := c.Health(ctx)
+	h, err := admin.New(c).Health(ctx)
 	if err != nil {
 		return Gaps{}, err
 	}

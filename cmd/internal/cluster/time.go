@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/internal/level"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -55,7 +56,7 @@ func RepairTime(ctx context.Context, c *client.Client, o TimeOptions) (*TimeRepa
 		return nil, err
 	}
 
-	before, err := c.Time(ctx)
+	before, err := admin.New(c).Time(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +89,7 @@ func RepairTime(ctx context.Context, c *client.Client, o TimeOptions) (*TimeRepa
 		return nil, err
 	}
 
-	resp, err := c.SetTime(ctx)
+	resp, err := admin.New(c).SetTime(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +99,7 @@ func RepairTime(ctx context.Context, c *client.Client, o TimeOptions) (*TimeRepa
 		repair.RefusedUntil = TimeText(until)
 	}
 
-	after, err := c.Time(ctx)
+	after, err := admin.New(c).Time(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -33,11 +34,11 @@ func answering(t *testing.T, name string) plugins.Brain {
 }
 
 // publish returns a call that seals a new model.
-func (r *rig) publish(t *testing.T, terms client.SealTerms) func(context.Context) error {
+func (r *rig) publish(t *testing.T, terms publish.SealTerms) func(context.Context) error {
 	t.Helper()
 	b := blindtest.New(t)
 	return func(ctx context.Context) error {
-		status, err := r.user.PublishSealedBrain(ctx, b.Module, b.Model, terms)
+		status, err := publish.New(r.user).PublishSealedBrain(ctx, b.Module, b.Model, terms)
 		if err == nil && len(status.Unconfirmed()) > 0 {
 			return errors.New("the member has not confirmed the seal")
 		}
@@ -49,7 +50,7 @@ func (r *rig) publish(t *testing.T, terms client.SealTerms) func(context.Context
 func (r *rig) useSeal(t *testing.T) {
 	t.Helper()
 	ctx := startup.WithEarlyPass(t.Context())
-	check(t, r.publish(t, client.SealTerms{})(ctx))
+	check(t, r.publish(t, publish.SealTerms{})(ctx))
 
 	b, err := r.user.Open(ctx, "risk", client.OpenOptions{})
 	check(t, err)
@@ -116,8 +117,8 @@ func TestSealsWorkWhileOtherCallsWait(t *testing.T) {
 	r := newMachine(t).serve(t, Config{Brains: append(squares(t, "first"), answering(t, "second"))})
 	plain, early := t.Context(), startup.WithEarlyPass(t.Context())
 
-	takeName := r.publish(t, client.SealTerms{Name: "first"})
-	takeSlot := r.publish(t, client.SealTerms{Name: "slotted", Brain: 1})
+	takeName := r.publish(t, publish.SealTerms{Name: "first"})
+	takeSlot := r.publish(t, publish.SealTerms{Name: "slotted", Brain: 1})
 	waiting := map[string]func() error{
 		"question":        send(plain, r.askProven),
 		"early question":  send(early, r.askProven),
@@ -183,7 +184,7 @@ func TestNextStartCompletesAnInterruptedOne(t *testing.T) {
 	m, cfg := newMachine(t), Config{Brains: squares(t, "first", "second")}
 	r := m.serve(t, cfg)
 	wait := send(t.Context(), r.lists())
-	check(t, r.publish(t, client.SealTerms{})(startup.WithEarlyPass(t.Context())))
+	check(t, r.publish(t, publish.SealTerms{})(startup.WithEarlyPass(t.Context())))
 
 	r.interrupt()
 	if err := r.finish(); !errors.Is(err, context.Canceled) {
@@ -198,7 +199,7 @@ func TestNextStartCompletesAnInterruptedOne(t *testing.T) {
 	r.release(nil)
 	check(t, r.finish())
 	check(t, r.lists("1 first", "2 second")(t.Context()))
-	_, err := r.user.SealStatus(t.Context(), "risk")
+	_, err := publish.New(r.user).SealStatus(t.Context(), "risk")
 	check(t, err)
 }
 

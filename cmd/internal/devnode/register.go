@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
@@ -74,13 +75,16 @@ func registerAll(ctx context.Context, c *client.Client, brains []placement) erro
 
 func register(ctx context.Context, c *client.Client, b placement) error {
 	err := retryBusy(func() error {
-		_, err := c.Register(ctx, b.Number, b.file.Module, b.file.Model)
+		_, err := admin.New(c).Register(ctx, b.Number, b.file.Module, b.file.Model)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return retryBusy(func() error { return c.ActivateWithdrawingPrevious(ctx, b.Number, b.Module) })
+	return retryBusy(func() error {
+		return admin.New(c).ActivateWithdrawingPrevious(ctx, b.Number,
+			b.Module)
+	})
 }
 
 // retryBusy repeats a call, and so signs it again, while the node lacks the time for it. The node

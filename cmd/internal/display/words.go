@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 )
 
 // Plain removes whatever could move the cursor from a text of a node, a file or a user.
@@ -59,7 +59,7 @@ func PublishCommand(modulePath string, sealed bool) string {
 }
 
 // Accuracy formats the accuracy of an exam with its confidence interval.
-func Accuracy(s client.ExamScore) string {
+func Accuracy(s admin.ExamScore) string {
 	return fmt.Sprintf("%.1f %% (%.1f to %.1f)", 100*s.Accuracy, 100*s.Low, 100*s.High)
 }
 

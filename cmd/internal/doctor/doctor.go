@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
@@ -187,7 +188,7 @@ func (e *examination) checkNodes(nodes []*cerberusv1.Node) (time.Duration, cutLi
 
 // checkBrains checks the licences and prices of the Brains, and returns the Brains.
 func (e *examination) checkBrains(ctx context.Context) []*cerberusv1.Brain {
-	brains, empty, err := e.conn.Slots(ctx)
+	brains, empty, err := admin.New(e.conn.Client).Slots(ctx)
 	e.checkNotices(e.conn.Address(), slices.Concat(brains, empty))
 
 	// The nodes report the faults of seals, so a failure here only omits the count.

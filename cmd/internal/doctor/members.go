@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -32,7 +33,7 @@ func heardNodes(ctx context.Context, c *client.Client) ([]*cerberusv1.Node, erro
 
 	var sinceMS int64
 	for {
-		nodes, err := c.Nodes(ctx)
+		nodes, err := admin.New(c).Nodes(ctx)
 		if nowMS := leaderClockMS(nodes); sinceMS == 0 || nowMS < sinceMS {
 			sinceMS = nowMS
 		}
@@ -43,7 +44,7 @@ func heardNodes(ctx context.Context, c *client.Client) ([]*cerberusv1.Node, erro
 		select {
 		case <-tick.C:
 		case <-end:
-			return c.Nodes(ctx)
+			return admin.New(c).Nodes(ctx)
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}

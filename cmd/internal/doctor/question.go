@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/home"
@@ -125,7 +126,8 @@ func (e *examination) checkMiners(
 		return
 	}
 
-	pools, _ := e.conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	pools, _ := admin.New(e.conn.Client).Pools(ctx, 0,
+		abi.Address{}) // a node of an earlier release has none
 	for _, p := range pools.GetPools() {
 		if p.GetMiner() && p.GetBrain() == 0 {
 			e.skip("miners", "only pools mine, so questions wait unless `cerberus mine` runs; doctor "+

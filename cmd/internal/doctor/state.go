@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/health"
@@ -24,7 +25,7 @@ import (
 func (e *examination) checkState(
 	ctx context.Context, nodes []*cerberusv1.Node, trueOffset time.Duration,
 ) {
-	h, err := e.conn.Health(ctx)
+	h, err := admin.New(e.conn.Client).Health(ctx)
 	if err != nil {
 		e.fail("state", err)
 		return
@@ -61,7 +62,7 @@ func checkStalls(ctx context.Context, c *client.Client, first []*cerberusv1.Stal
 	}
 
 	_ = retry.Sleep(ctx, time.Second) // If ctx has ended, the next call fails.
-	h, err := c.Health(ctx)
+	h, err := admin.New(c).Health(ctx)
 	var stalls []string
 	for _, s := range h.GetStalls() {
 		if slices.ContainsFunc(first, func(x *cerberusv1.Stall) bool {

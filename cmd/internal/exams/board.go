@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -17,7 +18,7 @@ type Board struct {
 	name   string
 	file   []byte
 	// existing is empty for a new exam.
-	existing []client.Exam
+	existing []admin.Exam
 }
 
 // ReadBoard reads the user's exam with a name. file is the content of its table.
@@ -32,7 +33,7 @@ func ReadBoard(ctx context.Context, c *client.Client, name string, file []byte) 
 // HasScore reports whether a module has been scored. It fails if the exam has another file.
 func (b *Board) HasScore(module abi.Digest) (bool, error) {
 	for _, e := range b.existing {
-		if b.client.CheckExamFile(&e, b.file) != nil {
+		if admin.New(b.client).CheckExamFile(&e, b.file) != nil {
 			return false, usage.Errorf("your exam %s has another file; use that one, or another name",
 				b.name)
 		}
@@ -45,7 +46,7 @@ func (b *Board) HasScore(module abi.Digest) (bool, error) {
 
 // Record enters a Brain's score. An error states the score, which may have been paid for.
 func (b *Board) Record(ctx context.Context, brain *client.Brain, grade *gateway.Grade) error {
-	err := b.client.RecordScore(ctx, b.name, b.file, brain, grade.Right, grade.Rows)
+	err := admin.New(b.client).RecordScore(ctx, b.name, b.file, brain, grade.Right, grade.Rows)
 	if err != nil {
 		return fmt.Errorf("%d of %d answers are right, but were not recorded: %w",
 			grade.Right, grade.Rows, err)
@@ -53,6 +54,6 @@ func (b *Board) Record(ctx context.Context, brain *client.Brain, grade *gateway.
 	return nil
 }
 
-func indexOfModule(scores []client.ExamScore, module abi.Digest) int {
-	return slices.IndexFunc(scores, func(s client.ExamScore) bool { return s.Module == module })
+func indexOfModule(scores []admin.ExamScore, module abi.Digest) int {
+	return slices.IndexFunc(scores, func(s admin.ExamScore) bool { return s.Module == module })
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -13,7 +14,7 @@ import (
 // matches none is an error.
 func List(
 	ctx context.Context, c *client.Client, name string, examiner abi.Address,
-) ([]client.Exam, error) {
+) ([]admin.Exam, error) {
 	list, err := matching(ctx, c, name, examiner)
 	if err != nil {
 		return nil, err
@@ -27,7 +28,7 @@ func List(
 // Find returns the only exam with a name. The zero address matches any examiner.
 func Find(
 	ctx context.Context, c *client.Client, name string, examiner abi.Address,
-) (*client.Exam, error) {
+) (*admin.Exam, error) {
 	list, err := matching(ctx, c, name, examiner)
 	switch {
 	case err != nil:
@@ -43,13 +44,13 @@ func Find(
 
 func matching(
 	ctx context.Context, c *client.Client, name string, examiner abi.Address,
-) ([]client.Exam, error) {
-	list, err := c.Exams(ctx)
+) ([]admin.Exam, error) {
+	list, err := admin.New(c).Exams(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	return slices.DeleteFunc(list, func(e client.Exam) bool {
+	return slices.DeleteFunc(list, func(e admin.Exam) bool {
 		return name != "" && e.Name != name || !examiner.IsZero() && e.Examiner != examiner
 	}), nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -20,10 +21,10 @@ import (
 // A Verification repeats the scores of an open exam.
 type Verification struct {
 	client *client.Client
-	exam   *client.Exam
+	exam   *admin.Exam
 	file   []byte
 	// scores are those to repeat.
-	scores    []client.ExamScore
+	scores    []admin.ExamScore
 	certified map[abi.Digest]*gateway.Grade
 }
 
@@ -45,7 +46,7 @@ const (
 
 // An Outcome compares a recorded score with a new grade.
 type Outcome struct {
-	Score   client.ExamScore
+	Score   admin.ExamScore
 	Verdict Verdict
 	// Grade is not valid if the verdict is [NotRepeated].
 	Grade *gateway.Grade
@@ -54,19 +55,19 @@ type Outcome struct {
 // NewVerification checks that file is the content of an exam's table. It selects the scores of the
 // named Brains, or all scores if there are no names.
 func NewVerification(
-	c *client.Client, e *client.Exam, file []byte, brains []string,
+	c *client.Client, e *admin.Exam, file []byte, brains []string,
 ) (*Verification, error) {
 	for _, name := range brains {
-		if !slices.ContainsFunc(e.Scores, func(s client.ExamScore) bool { return s.Brain == name }) {
+		if !slices.ContainsFunc(e.Scores, func(s admin.ExamScore) bool { return s.Brain == name }) {
 			return nil, usage.Errorf("exam %s has no score of %.80q", e.Name, name)
 		}
 	}
 
-	if err := c.CheckExamFile(e, file); err != nil {
+	if err := admin.New(c).CheckExamFile(e, file); err != nil {
 		return nil, err
 	}
 
-	scores := slices.DeleteFunc(slices.Clone(e.Scores), func(s client.ExamScore) bool {
+	scores := slices.DeleteFunc(slices.Clone(e.Scores), func(s admin.ExamScore) bool {
 		return len(brains) > 0 && !slices.Contains(brains, s.Brain)
 	})
 	return &Verification{
@@ -149,7 +150,7 @@ func (v *Verification) Run(regrade func(ref string) (*gateway.Grade, error)) ([]
 	return outcomes, cmp.Or(wrong, failed)
 }
 
-func (v *Verification) differenceError(s client.ExamScore, grade *gateway.Grade) error {
+func (v *Verification) differenceError(s admin.ExamScore, grade *gateway.Grade) error {
 	return fmt.Errorf("%w: %s has %d of %d right, not %d of %d; check whether the examiner used flags "+
 		"such as --label or --ignore",
 		client.ErrVerification, s.Brain, grade.Right, grade.Rows, s.Right, v.exam.Rows)

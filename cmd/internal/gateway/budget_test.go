@@ -16,6 +16,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -260,7 +261,7 @@ func TestAllowancePays(t *testing.T) {
 	g := r.gateway(gateway.Options{Budget: "1", AllowanceOnly: true})
 	_, err := r.ask(g)
 	wantCode(t, err, gateway.CodeAllowance)
-	_, err = r.admin.Act(t.Context(), &typed.Allow{
+	_, err = admin.New(r.admin).Act(t.Context(), &typed.Allow{
 		Spender: r.user.Address(), Monthly: r.amount("0.1"), MaxPrice: r.amount("0.05"),
 		Until: uint64(time.Now().Add(time.Hour).Unix()),
 	})

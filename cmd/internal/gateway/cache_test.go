@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -46,7 +47,7 @@ func TestCacheContinuesASealedTable(t *testing.T) {
 	b := blindtest.New(t)
 	terms := r.terms(2)
 	terms.Name = "risk"
-	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	_, err := publish.New(r.admin).PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
 	r.check(err)
 
 	cache := gateway.Cache{Dir: t.TempDir(), OnWait: func() {}}
@@ -59,7 +60,7 @@ func TestCacheContinuesASealedTable(t *testing.T) {
 	}
 
 	// Two callers continue at once. One of them asks about the last row.
-	_, err = r.admin.SetSeal(t.Context(), "risk", r.terms(10))
+	_, err = publish.New(r.admin).SetSeal(t.Context(), "risk", r.terms(10))
 	r.check(err)
 	var sheets [2]*gateway.CachedSheet
 	var errs [2]error

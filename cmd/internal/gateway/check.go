@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -67,7 +68,7 @@ func (g *Gateway) checkCluster(ctx context.Context, ref string) (Offer, error) {
 
 // checkRole returns an error unless the key may submit tasks.
 func (g *Gateway) checkRole(ctx context.Context) error {
-	roles, err := g.client.Roles(ctx)
+	roles, err := admin.New(g.client).Roles(ctx)
 	if err != nil || roles.GetOpenToClients() {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -22,13 +23,15 @@ func TestCheckPublicBrain(t *testing.T) {
 		t.Errorf("got %+v and the funds %q", offer, funds)
 	}
 
-	_, err = r.admin.SetPolicy(t.Context(), &cerberusv1.SetPolicyRequest{OpenToClients: new(false)})
+	_, err = admin.New(r.admin).SetPolicy(t.Context(),
+		&cerberusv1.SetPolicyRequest{OpenToClients: new(false)})
 	r.check(err)
 	if _, err := g.CheckNodes(t.Context(), "squares"); gateway.KindOf(err) != gateway.KindRefused {
 		t.Errorf("without the role: %v", err)
 	}
 
-	r.check(r.admin.SetRole(t.Context(), r.user.Address(), cerberusv1.Role_ROLE_CLIENT, true))
+	r.check(admin.New(r.admin).SetRole(t.Context(), r.user.Address(), cerberusv1.Role_ROLE_CLIENT,
+		true))
 	_, err = g.CheckNodes(t.Context(), "squares")
 	r.check(err)
 	r.wantSpent(g, "0")

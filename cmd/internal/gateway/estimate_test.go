@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -62,7 +64,7 @@ func (r *rig) sellBrain(b *blindtest.Brain, quota uint64) uint64 {
 	r.tb.Helper()
 	terms := r.terms(quota)
 	terms.Price = "0.001"
-	status, err := r.admin.PublishSealedBrain(r.tb.Context(), b.Module, b.Model, terms)
+	status, err := publish.New(r.admin).PublishSealedBrain(r.tb.Context(), b.Module, b.Model, terms)
 	r.check(err)
 	return uint64(status.Brain)
 }
@@ -113,18 +115,19 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 	r.wantSpent(g, "0.028")
 
 	// So is a seal's last day.
-	_, err = r.admin.SetSeal(t.Context(), "risk", client.SealTerms{Valid: 1})
+	_, err = publish.New(r.admin).SetSeal(t.Context(), "risk", publish.SealTerms{Valid: 1})
 	r.check(err)
 	g, r.refuse = r.gateway(options), "0.002"
 	for _, want := range []string{"2 at 0.002 expiry", "2 at 0.002"} {
 		_, _ = g.Rows(t.Context(), riskTable(2)) // declined
 		r.want(want)
 	}
-	_, err = r.admin.SetSeal(t.Context(), "risk", client.SealTerms{Valid: 100 * time.Hour})
+	_, err = publish.New(r.admin).SetSeal(t.Context(), "risk",
+		publish.SealTerms{Valid: 100 * time.Hour})
 	r.check(err)
 
 	// A later process learns of the rise too, even if the model has a new name.
-	copied, err := r.admin.CopySeal(t.Context(), "risk", "kept")
+	copied, err := publish.New(r.admin).CopySeal(t.Context(), "risk", "kept")
 	r.check(err)
 	r.setPrice(uint64(copied.Brain), "0.4")
 	kept := riskTable(3)
@@ -151,7 +154,7 @@ func TestKeyThatIsNotRenewed(t *testing.T) {
 
 	description, err := g.Describe(t.Context(), gateway.DescribeRequest{Name: "risk"})
 	r.check(err)
-	status, err := g.Client().SealStatus(t.Context(), "risk")
+	status, err := publish.New(g.Client()).SealStatus(t.Context(), "risk")
 	r.check(err)
 	matches, err := g.Find(t.Context(), gateway.FindRequest{Limit: 100})
 	r.check(err)
@@ -190,9 +193,9 @@ func TestPriceRisesWithinATable(t *testing.T) {
 			r.afterSession = sync.OnceFunc(func() {
 				var err error
 				if test.newRecord {
-					_, err = r.admin.SetSeal(t.Context(), "risk", client.SealTerms{Price: "0.002"})
+					_, err = publish.New(r.admin).SetSeal(t.Context(), "risk", publish.SealTerms{Price: "0.002"})
 				} else {
-					_, err = r.admin.Act(t.Context(), &typed.SetPrice{Brain: slot, Price: 2000})
+					_, err = admin.New(r.admin).Act(t.Context(), &typed.SetPrice{Brain: slot, Price: 2000})
 				}
 				if err != nil {
 					t.Error(err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -25,7 +26,7 @@ func garbledRig(t *testing.T) (*rig, *gateway.Gateway) {
 	b := blindtest.New(t, blindtest.WithGarbled(t, 6))
 	terms := r.terms(1000)
 	terms.Price = "0.001"
-	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	_, err := publish.New(r.admin).PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
 	r.check(err)
 
 	options := client.OpenOptions{Garbled: client.GarbledAlways, AcceptNew: true}
@@ -51,7 +52,7 @@ func TestAlwaysMakesNoKey(t *testing.T) {
 
 	// The gateway reopens the Brain after a release without consent.
 	b := blindtest.New(t, blindtest.WithForest(t))
-	_, err := r.admin.PublishSealedBrain(ctx, b.Module, b.Model, client.SealTerms{})
+	_, err := publish.New(r.admin).PublishSealedBrain(ctx, b.Module, b.Model, publish.SealTerms{})
 	r.check(err)
 	_, tableErr := g.Rows(ctx, table)
 	_, libraryErr := g.OpenLibrary(ctx, gateway.Query{Library: "risk"})

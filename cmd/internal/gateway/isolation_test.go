@@ -18,6 +18,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -33,7 +34,8 @@ func (r *rig) isolated(mode client.GarbledMode) *gateway.Gateway {
 func (r *rig) release(changes ...func(*blindtest.Brain)) {
 	r.tb.Helper()
 	b := blindtest.New(r.tb, changes...)
-	_, err := r.admin.PublishSealedBrain(r.tb.Context(), b.Module, b.Model, client.SealTerms{})
+	_, err := publish.New(r.admin).PublishSealedBrain(r.tb.Context(), b.Module, b.Model,
+		publish.SealTerms{})
 	r.check(err)
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -22,7 +23,7 @@ func TestConcurrentRowsShareABlock(t *testing.T) {
 	r, b := newRig(t), blindtest.New(t, blindtest.WithBlock(t))
 	terms := r.terms(1000)
 	terms.Price = "0.001"
-	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	_, err := publish.New(r.admin).PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
 	r.check(err)
 	// The first round uploads the keys. In the last, the Brain refuses the first rows of the block.
 	r.shareBlock(0.5)
@@ -99,7 +100,7 @@ func TestRowPassesALargeCall(t *testing.T) {
 	r, b := newRig(t), blindtest.New(t, blindtest.WithBlock(t))
 	terms := r.terms(1000)
 	terms.Price = "0.001"
-	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	_, err := publish.New(r.admin).PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
 	r.check(err)
 
 	var runs atomic.Int32
@@ -141,7 +142,7 @@ func TestBlockOmitsACallerThatHasLeft(t *testing.T) {
 	r, b := newRig(t), blindtest.New(t, blindtest.WithBlock(t))
 	terms := r.terms(1000)
 	terms.Price = "0.001"
-	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	_, err := publish.New(r.admin).PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
 	r.check(err)
 
 	arrived, proceed := make(chan bool, 99), make(chan bool)

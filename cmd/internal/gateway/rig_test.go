@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host"
@@ -123,17 +124,17 @@ func newRig(tb testing.TB) *rig {
 	r, store := &rig{tb: tb}, client.NewMemStore()
 	r.transport.Protocols = new(http.Protocols)
 	r.transport.Protocols.SetUnencryptedHTTP2(true)
-	admin := r.client(client.Config{Node: "http://127.0.0.1:1", Store: store}).Address()
+	operator := r.client(client.Config{Node: "http://127.0.0.1:1", Store: store}).Address()
 	r.node = hosttest.Start(tb, time.Now, func(o *host.Options) {
-		o.Config.Admins = append(o.Config.Admins, admin)
+		o.Config.Admins = append(o.Config.Admins, operator)
 		o.Engine = breakableEngine{o.Engine, &r.broken}
-		o.Config.SealsOf = []abi.Address{admin}
+		o.Config.SealsOf = []abi.Address{operator}
 	})
 	r.admin = r.client(client.Config{Node: r.node.URL, Store: store})
 	r.install(1, squares(tb, "1"), nil)
 	r.user = r.client(client.Config{Node: r.node.URL, Transport: r})
 	tb.Cleanup(r.transport.CloseIdleConnections)
-	r.check(r.admin.SetNetwork(tb.Context(), &cerberusv1.Terms{
+	r.check(admin.New(r.admin).SetNetwork(tb.Context(), &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 100,
 	}))
 	r.issue(r.user)
@@ -190,7 +191,7 @@ func (r *rig) client(c client.Config) *client.Client {
 func (r *rig) issue(to *client.Client) {
 	r.tb.Helper()
 	address := to.Address()
-	_, err := r.admin.IssueUnits(r.tb.Context(),
+	_, err := admin.New(r.admin).IssueUnits(r.tb.Context(),
 		&cerberusv1.IssueUnitsRequest{To: address[:], Amount: "1"})
 	r.check(err)
 }
@@ -198,9 +199,10 @@ func (r *rig) issue(to *client.Client) {
 // install activates a module as the admin.
 func (r *rig) install(brain abi.BrainID, module, model []byte) {
 	r.tb.Helper()
-	_, err := r.admin.Register(r.tb.Context(), brain, module, model)
+	_, err := admin.New(r.admin).Register(r.tb.Context(), brain, module, model)
 	r.check(err)
-	r.check(r.admin.ActivateWithdrawingPrevious(r.tb.Context(), brain, abi.SumDigest(module)))
+	r.check(admin.New(r.admin).ActivateWithdrawingPrevious(r.tb.Context(), brain,
+		abi.SumDigest(module)))
 }
 
 func (r *rig) amount(text string) typed.Amount {
@@ -212,7 +214,8 @@ func (r *rig) amount(text string) typed.Amount {
 
 func (r *rig) setPrice(brain uint64, price string) {
 	r.tb.Helper()
-	_, err := r.admin.Act(r.tb.Context(), &typed.SetPrice{Brain: brain, Price: r.amount(price)})
+	_, err := admin.New(r.admin).Act(r.tb.Context(),
+		&typed.SetPrice{Brain: brain, Price: r.amount(price)})
 	r.check(err)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -14,8 +15,8 @@ import (
 )
 
 // terms returns those of a seal at 0.05 units, with a quota for the user.
-func (r *rig) terms(quota uint64) client.SealTerms {
-	return client.SealTerms{Price: "0.05", Allow: map[abi.Address]uint64{r.user.Address(): quota}}
+func (r *rig) terms(quota uint64) publish.SealTerms {
+	return publish.SealTerms{Price: "0.05", Allow: map[abi.Address]uint64{r.user.Address(): quota}}
 }
 
 func statuses(s *gateway.Screening) (list []client.ListStatus) {
@@ -28,7 +29,7 @@ func statuses(s *gateway.Screening) (list []client.ListStatus) {
 func TestListsPayFromTheBudgetAndFailIfNotAsked(t *testing.T) {
 	r := newRig(t)
 	f, key := listtest.File(t, list.Options{}, list.Entry{Keys: []string{"acme"}})
-	_, err := r.admin.PublishList(t.Context(), f, f.Size(), key, r.terms(3))
+	_, err := publish.New(r.admin).PublishList(t.Context(), f, f.Size(), key, r.terms(3))
 	r.check(err)
 	screen := func(g *gateway.Gateway, keys ...string) (*gateway.Screening, error) {
 		b := gateway.Batch{Name: "watch"}
@@ -61,7 +62,7 @@ func TestListsPayFromTheBudgetAndFailIfNotAsked(t *testing.T) {
 	}
 	r.wantSpent(g, "0.15")
 
-	_, err = r.admin.SetSeal(t.Context(), "watch", r.terms(4))
+	_, err = publish.New(r.admin).SetSeal(t.Context(), "watch", r.terms(4))
 	r.check(err)
 	q := gateway.Question{Name: "watch", Request: []byte(`{"key":"acme"}`)}
 	if _, err := g.Ask(t.Context(), q); !gateway.IsList(err) {
@@ -80,7 +81,7 @@ func TestAnswersOfASealedBrainChangeNoCall(t *testing.T) {
 	b := blindtest.New(t)
 	terms := r.terms(4)
 	terms.Name = "renamed"
-	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	_, err := publish.New(r.admin).PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
 	r.check(err)
 	g := r.gateway(gateway.Options{Budget: "1"})
 	matches, err := g.Find(t.Context(), gateway.FindRequest{Words: "renamed"})
@@ -104,7 +105,7 @@ func TestAnswersOfASealedBrainChangeNoCall(t *testing.T) {
 	r.wantSpent(g, "0.2")
 
 	// The open Brain has the seal that this replaces.
-	_, err = r.admin.SetSeal(t.Context(), "renamed", r.terms(10))
+	_, err = publish.New(r.admin).SetSeal(t.Context(), "renamed", r.terms(10))
 	r.check(err)
 	a, err := g.Ask(t.Context(), gateway.Question{Name: "renamed", Request: []byte(`{"x":1}`)})
 	if err != nil || a.Answer.Label != "yes" {

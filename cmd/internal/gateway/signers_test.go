@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
@@ -17,7 +18,7 @@ func TestRequiredSigner(t *testing.T) {
 	b := blindtest.New(t)
 	terms := r.terms(10)
 	terms.Name = "risk"
-	_, err := r.admin.PublishSealedBrain(ctx, b.Module, b.Model, terms)
+	_, err := publish.New(r.admin).PublishSealedBrain(ctx, b.Module, b.Model, terms)
 	r.check(err)
 
 	member := r.node.Address()

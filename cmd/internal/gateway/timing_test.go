@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
@@ -159,7 +160,7 @@ func TestAfterLastCall(t *testing.T) {
 	r, ctx := newRig(t), t.Context()
 	r.installLanguage(languagetest.Options{Name: "tiny", Reply: "Hi"})
 	f, key := listtest.File(t, list.Options{}, list.Entry{Keys: []string{"acme"}})
-	_, err := r.admin.PublishList(ctx, f, f.Size(), key, r.terms(3))
+	_, err := publish.New(r.admin).PublishList(ctx, f, f.Size(), key, r.terms(3))
 	r.check(err)
 	passages := []library.Passage{{Title: "Doors", Source: "a.md", Text: "Doors open."}}
 	c, err := library.Build(ctx, passages, library.Options{Name: "handbook"})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/level"
@@ -39,7 +40,7 @@ func CheckUpdate(
 	if choice.Chosen() {
 		return nil
 	}
-	return c.CheckUpdate(ctx, id, module)
+	return admin.New(c).CheckUpdate(ctx, id, module)
 }
 
 // Activate makes a registered version the active one, and keeps or withdraws the previous one. It
@@ -58,11 +59,11 @@ func Activate(
 
 	switch {
 	case choice.Keep:
-		err = adviseRetirement(c.ActivateKeepingPrevious(ctx, id, module), brain)
+		err = adviseRetirement(admin.New(c).ActivateKeepingPrevious(ctx, id, module), brain)
 	case choice.Withdraw:
-		err = c.ActivateWithdrawingPrevious(ctx, id, module)
+		err = admin.New(c).ActivateWithdrawingPrevious(ctx, id, module)
 	default:
-		err = c.Activate(ctx, id, module)
+		err = admin.New(c).Activate(ctx, id, module)
 	}
 
 	active := versionsIn(brain, cerberusv1.ModuleState_MODULE_STATE_ACTIVE)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 )
 
 // An Installation is the [Registration] of a module that is active under its name.
@@ -46,7 +47,7 @@ func Install(
 		return nil, err
 	}
 
-	version, err := c.RegisterFrom(ctx, id, module, model)
+	version, err := admin.New(c).RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) && slot == 0 {
 		// Another process may have taken the slot meanwhile. The retry must open the model again,
 		// because the upload may have read from it.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -17,7 +18,7 @@ import (
 func Register(
 	ctx context.Context, c *client.Client, id abi.BrainID, module []byte, model io.Reader,
 ) (*cerberusv1.ModuleVersion, error) {
-	version, err := c.RegisterFrom(ctx, id, module, model)
+	version, err := admin.New(c).RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
 		return nil, fmt.Errorf("%w%s", err, slotAdvice(ctx, c, id, module))
 	}

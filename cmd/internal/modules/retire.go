@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -19,7 +20,7 @@ func Retire(ctx context.Context, c *client.Client, id abi.BrainID) (warning stri
 	if err != nil {
 		return "", err
 	}
-	if err := c.Retire(ctx, id); err != nil {
+	if err := admin.New(c).Retire(ctx, id); err != nil {
 		return "", err
 	}
 
@@ -53,7 +54,7 @@ func RetireVersion(
 	if err != nil {
 		return "", err
 	}
-	if err := c.RetireVersion(ctx, id, module); err != nil {
+	if err := admin.New(c).RetireVersion(ctx, id, module); err != nil {
 		return "", err
 	}
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 )
 
 // takenSlots returns the slot of the Brain with a name, or 0, and those of all Brains and seals.
@@ -59,7 +60,7 @@ func slotFor(ctx context.Context, c *client.Client, name string, given int) (abi
 		return own, err
 	}
 
-	_, licensed, err := c.Slots(ctx)
+	_, licensed, err := admin.New(c).Slots(ctx)
 	if err != nil {
 		return 0, err
 	}

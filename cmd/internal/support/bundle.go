@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/internal/redact"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -93,7 +94,7 @@ func (b *Bundle) addNodeFiles(ctx context.Context, dir string, c *client.Client)
 	}
 	b.addText(dir+"status.json", []byte(protojson.Format(status)))
 
-	diagnostics, err := c.Diagnostics(ctx)
+	diagnostics, err := admin.New(c).Diagnostics(ctx)
 	if err != nil {
 		return err
 	}
@@ -108,7 +109,7 @@ func (b *Bundle) addNodeFiles(ctx context.Context, dir string, c *client.Client)
 		{"heap.pprof", cerberusv1.ProfileKind_PROFILE_KIND_HEAP},
 		{"goroutine.pprof", cerberusv1.ProfileKind_PROFILE_KIND_GOROUTINE},
 	} {
-		profile, _, err := c.Profile(ctx, p.kind, 0)
+		profile, _, err := admin.New(c).Profile(ctx, p.kind, 0)
 		if err != nil {
 			return err
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
@@ -245,9 +246,9 @@ func serve(t *testing.T, r *report.Report) func([]byte) (client.Answer, error) {
 	must(err)
 	t.Cleanup(c.Close)
 	model := read(t, strings.TrimSuffix(r.ModulePath, ".wasm")+".model")
-	_, err = c.Register(t.Context(), 1, read(t, r.ModulePath), model)
+	_, err = admin.New(c).Register(t.Context(), 1, read(t, r.ModulePath), model)
 	must(err)
-	must(c.Activate(t.Context(), 1, r.Module))
+	must(admin.New(c).Activate(t.Context(), 1, r.Module))
 	brain, err := c.Open(t.Context(), r.Name, client.OpenOptions{Attest: client.AttestNone})
 	must(err)
 	return func(request []byte) (client.Answer, error) {

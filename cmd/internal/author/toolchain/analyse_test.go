@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -107,7 +108,7 @@ func publisher(t *testing.T) func(*toolchain.Built) *client.Brain {
 	return func(b *toolchain.Built) *client.Brain {
 		module, model := must(os.ReadFile(b.ModulePath)), must(os.ReadFile(b.ModelPath))
 		if b.Sealed {
-			must(c.PublishSealedBrain(t.Context(), module, model, client.SealTerms{}))
+			must(publish.New(c).PublishSealedBrain(t.Context(), module, model, publish.SealTerms{}))
 		} else {
 			node.Admin.Upload(cerberusv1.BlobKind_BLOB_KIND_MODEL, model)
 			node.Install(1, module)

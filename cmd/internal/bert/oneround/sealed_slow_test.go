@@ -17,6 +17,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host"
@@ -68,7 +69,7 @@ func TestSealedQuestion(t *testing.T) {
 		return status.GetLevel() >= level.Bootstrapping
 	})
 	c := connect(node.URL)
-	must(c.PublishSealedBrain(ctx, d.module, d.blob, client.SealTerms{}))
+	must(publish.New(c).PublishSealedBrain(ctx, d.module, d.blob, publish.SealTerms{}))
 	brain := must(c.Open(ctx, "tiny", client.OpenOptions{}))
 
 	interrupted, cancel := context.WithCancel(ctx)

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -76,7 +77,7 @@ func newList(env *cli.Env) *cobra.Command {
 		Example: "  cerberus account list",
 		Args:    cobra.NoArgs,
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			purses, err := conn.Accounts(ctx)
+			purses, err := admin.New(conn.Client).Accounts(ctx)
 			if err != nil {
 				return err
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -49,7 +50,7 @@ func newAct(env *cli.Env) *cobra.Command {
 		}
 
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			resp, err := conn.ActSigned(ctx, d, sig)
+			resp, err := admin.New(conn.Client).ActSigned(ctx, d, sig)
 			if err != nil {
 				return err
 			}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -67,7 +68,7 @@ func newBudget(env *cli.Env) *cobra.Command {
 			if payer == who {
 				payer = abi.Address{}
 			}
-			return conn.SetBudget(ctx, who, payer, work)
+			return admin.New(conn.Client).SetBudget(ctx, who, payer, work)
 		})(c, nil)
 	}
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -74,7 +75,7 @@ func newCorrect(env *cli.Env) *cobra.Command {
 				}
 			}
 
-			made, err := conn.CorrectUnits(ctx, plan.req)
+			made, err := admin.New(conn.Client).CorrectUnits(ctx, plan.req)
 			if err != nil {
 				return err
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
@@ -133,10 +134,10 @@ func newExporter(env *cli.Env, f *exportFlags, now time.Time) (*exporter, error)
 func (e *exporter) run(
 	ctx context.Context, conn *cli.Conn, req *cerberusv1.ListReceiptsRequest,
 ) error {
-	if err := e.Learn(ctx, conn); err != nil {
+	if err := e.Learn(ctx, admin.New(conn.Client)); err != nil {
 		return err
 	}
-	e.Receipts = conn.BookedReceipts
+	e.Receipts = admin.New(conn.Client).BookedReceipts
 
 	conn.Progress.Done()
 	e.warnOfOpenSessions()

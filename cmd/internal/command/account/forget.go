@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -38,7 +39,7 @@ func newForget(env *cli.Env) *cobra.Command {
 					return err
 				}
 			}
-			return conn.EraseNames(ctx, who)
+			return admin.New(conn.Client).EraseNames(ctx, who)
 		})(c, nil)
 	}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
@@ -30,7 +31,7 @@ func NewNetwork(env *cli.Env) *cobra.Command {
 			"  cerberus network use market --dry-run",
 		Long: networkLong, Args: cobra.NoArgs,
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			n, err := conn.Network(ctx)
+			n, err := admin.New(conn.Client).Network(ctx)
 			if err != nil {
 				return err
 			}

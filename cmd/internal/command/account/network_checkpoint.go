@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -30,7 +31,7 @@ func newNetworkCheckpoint(env *cli.Env) *cobra.Command {
 				return usage.Errorf("--out FILE is required")
 			}
 
-			now, data, err := conn.ExportCheckpoint(ctx)
+			now, data, err := admin.New(conn.Client).ExportCheckpoint(ctx)
 			if err != nil {
 				return err
 			}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -37,7 +38,7 @@ func newNetworkIssue(env *cli.Env) *cobra.Command {
 
 		req.To = to[:]
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			receipt, err := conn.IssueUnits(ctx, req)
+			receipt, err := admin.New(conn.Client).IssueUnits(ctx, req)
 			if err != nil {
 				return err
 			}

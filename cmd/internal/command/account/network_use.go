@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -86,7 +87,7 @@ func useTerms(
 	ctx context.Context, env *cli.Env, conn *cli.Conn,
 	terms *cerberusv1.Terms, split *billing.Split, dry bool,
 ) error {
-	network, err := conn.Network(ctx)
+	network, err := admin.New(conn.Client).Network(ctx)
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func useTerms(
 	}
 
 	if !dry {
-		if err := conn.SetNetwork(ctx, after); err != nil {
+		if err := admin.New(conn.Client).SetNetwork(ctx, after); err != nil {
 			return err
 		}
 	}

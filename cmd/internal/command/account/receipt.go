@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -39,7 +40,7 @@ func newReceipt(env *cli.Env) *cobra.Command {
 			if out != "" {
 				return saveReceipt(ctx, env, conn, req, out)
 			}
-			resp, err := conn.BookedReceipt(ctx, req)
+			resp, err := admin.New(conn.Client).BookedReceipt(ctx, req)
 			if err != nil {
 				return err
 			}
@@ -68,7 +69,7 @@ func whichReceipt(text string) (*cerberusv1.GetReceiptRequest, error) {
 func saveReceipt(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, req *cerberusv1.GetReceiptRequest, out string,
 ) error {
-	b, err := conn.Booked(ctx, req)
+	b, err := admin.New(conn.Client).Booked(ctx, req)
 	if err != nil {
 		return err
 	}

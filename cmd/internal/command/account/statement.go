@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -48,7 +49,7 @@ func newStatement(env *cli.Env) *cobra.Command {
 				who = conn.Address()
 			}
 
-			s, err := billing.Settled(ctx, conn, who, m)
+			s, err := billing.Settled(ctx, admin.New(conn.Client), who, m)
 			if err != nil {
 				return err
 			}

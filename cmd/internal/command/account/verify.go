@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
@@ -18,7 +18,7 @@ import (
 // file, so that no other kind can pass for a receipt.
 func ReceiptVerifier() cli.Verifier {
 	return cli.Verifier{
-		Accepts: func(e cli.Evidence) bool { return client.IsBooked(e.Data) || e.Checkpoints != nil },
+		Accepts: func(e cli.Evidence) bool { return admin.IsBooked(e.Data) || e.Checkpoints != nil },
 		Verify:  verifyReceipt,
 	}
 }
@@ -26,7 +26,7 @@ func ReceiptVerifier() cli.Verifier {
 // verifyReceipt verifies a saved receipt, and shows it. Without --voters it takes those that the
 // file names.
 func verifyReceipt(env *cli.Env, e cli.Evidence) error {
-	booked, err := client.ParseBooked(e.Data)
+	booked, err := admin.ParseBooked(e.Data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", e.Name, err)
 	}

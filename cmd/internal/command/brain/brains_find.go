@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -24,7 +24,7 @@ func findBrains(ctx context.Context, env *cli.Env, conn *cli.Conn, words string)
 		return err
 	}
 
-	exams, err := conn.Exams(ctx)
+	exams, err := admin.New(conn.Client).Exams(ctx)
 	if err != nil {
 		return err
 	}
@@ -61,15 +61,15 @@ func findBrains(ctx context.Context, env *cli.Env, conn *cli.Conn, words string)
 type examinedMatch struct {
 	gateway.Match
 
-	Exams []client.Exam `json:"exams,omitempty"`
+	Exams []admin.Exam `json:"exams,omitempty"`
 }
 
-func withExams(m gateway.Match, exams []client.Exam) examinedMatch {
+func withExams(m gateway.Match, exams []admin.Exam) examinedMatch {
 	out := examinedMatch{Match: m}
 	for _, e := range exams {
 		for _, s := range e.Scores {
 			if s.Module.String() == m.Module {
-				e.Scores = []client.ExamScore{s}
+				e.Scores = []admin.ExamScore{s}
 				out.Exams = append(out.Exams, e)
 			}
 		}

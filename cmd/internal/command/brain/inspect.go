@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -63,7 +64,7 @@ func isBrain(arg string) bool {
 
 // inspectSlot shows a Brain as the cluster has it.
 func inspectSlot(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string) error {
-	brains, empty, err := conn.Slots(ctx)
+	brains, empty, err := admin.New(conn.Client).Slots(ctx)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -155,7 +156,7 @@ func newReclaim(env *cli.Env) *cobra.Command {
 				return err
 			}
 
-			ends, err := conn.ReclaimBrain(ctx, id)
+			ends, err := admin.New(conn.Client).ReclaimBrain(ctx, id)
 			text := ends.UTC().Format(time.RFC3339)
 			conn.Progress.Done()
 			switch {

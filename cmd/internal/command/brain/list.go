@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -53,7 +54,7 @@ type brainRow struct {
 
 func listBrains(env *cli.Env) func(*cobra.Command, []string) error {
 	return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-		brains, empty, err := conn.Slots(ctx)
+		brains, empty, err := admin.New(conn.Client).Slots(ctx)
 		if err != nil {
 			return err
 		}

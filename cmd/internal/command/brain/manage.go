@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -176,7 +177,7 @@ func newQuorum(env *cli.Env) *cobra.Command {
 			}
 
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return conn.SetQuorum(ctx, id, uint32(quorum))
+				return admin.New(conn.Client).SetQuorum(ctx, id, uint32(quorum))
 			})(c, nil)
 		},
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
@@ -73,7 +74,7 @@ func newMint(env *cli.Env) *cobra.Command {
 // agreeToCost asks whether a licence may cost what it costs now.
 func agreeToCost(env *cli.Env, c *cobra.Command, what *typed.MintBrain, yes bool) error {
 	return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-		n, err := conn.Network(ctx)
+		n, err := admin.New(conn.Client).Network(ctx)
 		if err != nil {
 			return err
 		}
@@ -105,7 +106,7 @@ func printMinted(ctx context.Context, env *cli.Env, conn *cli.Conn, number uint3
 		return err
 	}
 
-	_, empty, err := conn.Slots(ctx)
+	_, empty, err := admin.New(conn.Client).Slots(ctx)
 	i := slices.IndexFunc(empty, func(b *cerberusv1.Brain) bool { return b.GetNumber() == number })
 	if err != nil || i < 0 {
 		return env.Printf("\n") // it is minted all the same

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -162,7 +163,7 @@ func defaultAttestMode(
 		return client.AttestRerun, nil
 	}
 
-	n, err := conn.Network(ctx)
+	n, err := admin.New(conn.Client).Network(ctx)
 	if err != nil {
 		return "", err
 	}

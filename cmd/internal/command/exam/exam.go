@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/exams"
@@ -97,7 +98,7 @@ func newOpen(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := conn.OpenExam(ctx, e, data.bytes); err != nil {
+			if err := admin.New(conn.Client).OpenExam(ctx, e, data.bytes); err != nil {
 				return err
 			}
 			return errors.Join(showExams(ctx, env, conn, e.Name, e.Examiner),
@@ -120,7 +121,7 @@ func newRemove(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := conn.RemoveExam(ctx, e); err != nil {
+			if err := admin.New(conn.Client).RemoveExam(ctx, e); err != nil {
 				return err
 			}
 

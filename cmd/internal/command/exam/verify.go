@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/exams"
@@ -75,12 +75,12 @@ func (f *grader) repeat(ctx context.Context, conn *cli.Conn, ref string) (*gatew
 
 // outcomeView is the JSON form of a repeated score.
 type outcomeView struct {
-	client.ExamScore
+	admin.ExamScore
 
 	Result string `json:"result"`
 }
 
-func printOutcomes(env *cli.Env, e *client.Exam, outcomes []exams.Outcome) error {
+func printOutcomes(env *cli.Env, e *admin.Exam, outcomes []exams.Outcome) error {
 	var views []outcomeView
 	for _, o := range outcomes {
 		views = append(views, outcomeView{o.Score, verdictText(o)})

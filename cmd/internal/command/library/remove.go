@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 )
 
@@ -18,7 +19,7 @@ func newRemove(env *cli.Env) *cobra.Command {
 		Example: "  cerberus library remove handbook",
 		Long:    removeLong, Args: cobra.ExactArgs(1),
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
-			return conn.RemoveLibrary(ctx, args[0])
+			return admin.New(conn.Client).RemoveLibrary(ctx, args[0])
 		}),
 	}
 	env.AddWait(c)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
@@ -56,7 +57,7 @@ func newBackupRestore(env *cli.Env) *cobra.Command {
 				if !newCluster {
 					return rollBack(ctx, env, conn, b, yes)
 				}
-				if err := conn.RestoreNew(ctx, b.Data()); err != nil {
+				if err := admin.New(conn.Client).RestoreNew(ctx, b.Data()); err != nil {
 					return err
 				}
 				return printRestore(ctx, env, conn, b, b.ChangesInNewCluster(), true)
@@ -85,7 +86,7 @@ func rollBack(
 	}
 
 	changes := changesSince(ctx, env, conn, b) // the state may have changed during the prompt
-	if err := conn.Restore(ctx, b.Data()); err != nil {
+	if err := admin.New(conn.Client).Restore(ctx, b.Data()); err != nil {
 		return err
 	}
 	return printRestore(ctx, env, conn, b, changes, false)

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -47,7 +48,7 @@ func newClusterTransfer(env *cli.Env) *cobra.Command {
 		Example: "  cerberus cluster transfer 0x31…aa",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: env.CompleteNodes,
 		RunE: withNode(env, func(ctx context.Context, conn *cli.Conn, node abi.Address) error {
-			return conn.TransferLeadership(ctx, node)
+			return admin.New(conn.Client).TransferLeadership(ctx, node)
 		}),
 	}
 	env.AddWait(c)

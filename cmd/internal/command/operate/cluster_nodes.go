@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -42,7 +43,7 @@ func newClusterNodes(env *cli.Env) *cobra.Command {
 		Use: "nodes", Short: "List the nodes of the cluster", Args: cobra.NoArgs,
 		Example: "  cerberus cluster nodes",
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			nodes, err := conn.Nodes(ctx)
+			nodes, err := admin.New(conn.Client).Nodes(ctx)
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
@@ -160,9 +161,9 @@ func newClusterPolicy(env *cli.Env) *cobra.Command {
 			var p *cerberusv1.Policy
 			var err error
 			if changes {
-				p, err = conn.SetPolicy(ctx, req)
+				p, err = admin.New(conn.Client).SetPolicy(ctx, req)
 			} else {
-				p, err = conn.Policy(ctx)
+				p, err = admin.New(conn.Client).Policy(ctx)
 			}
 			if err != nil {
 				return err
@@ -183,7 +184,7 @@ func newClusterPolicy(env *cli.Env) *cobra.Command {
 // warnOfLimits prints the limits of p that the cluster cannot meet. The command has succeeded by
 // now, so a failure to list the nodes only omits the warnings.
 func warnOfLimits(ctx context.Context, env *cli.Env, conn *cli.Conn, p *cerberusv1.Policy) {
-	nodes, err := conn.Nodes(ctx)
+	nodes, err := admin.New(conn.Client).Nodes(ctx)
 	conn.Progress.Done()
 	if err != nil {
 		return
@@ -193,7 +194,8 @@ func warnOfLimits(ctx context.Context, env *cli.Env, conn *cli.Conn, p *cerberus
 			"`cerberus doctor` names it")
 	}
 
-	pools, _ := conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	pools, _ := admin.New(conn.Client).Pools(ctx, 0,
+		abi.Address{}) // a node of an earlier release has none
 	for _, warning := range feasible.Unmet(p, nodes, pools.GetPools()...) {
 		fmt.Fprintf(env.Err, "warning: %s\n", warning)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 )
@@ -37,9 +38,9 @@ func newClusterRemove(env *cli.Env) *cobra.Command {
 		switch {
 		case dryRun:
 		case force:
-			err = conn.ForceRemoveNode(ctx, node)
+			err = admin.New(conn.Client).ForceRemoveNode(ctx, node)
 		default:
-			err = conn.RemoveNode(ctx, node)
+			err = admin.New(conn.Client).RemoveNode(ctx, node)
 		}
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -61,7 +62,7 @@ func newClusterTime(env *cli.Env) *cobra.Command {
 		Use: "time", Short: "Show log time, the voters' clocks and the bans", Args: cobra.NoArgs,
 		Example: "  cerberus cluster time",
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			t, err := conn.Time(ctx)
+			t, err := admin.New(conn.Client).Time(ctx)
 			if err != nil {
 				return err
 			}
@@ -106,7 +107,7 @@ func newClusterUnban(env *cli.Env) *cobra.Command {
 		Example: "  cerberus cluster unban 0x31…aa",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.CompleteNodes,
 		RunE: withNode(env, func(ctx context.Context, conn *cli.Conn, node abi.Address) error {
-			_, err := conn.LiftBan(ctx, node)
+			_, err := admin.New(conn.Client).LiftBan(ctx, node)
 			return err
 		}),
 	}

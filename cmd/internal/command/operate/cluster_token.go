@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -54,7 +54,7 @@ func newClusterToken(env *cli.Env) *cobra.Command {
 		}
 
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			if err := conn.AddToken(ctx, token.Digest(), wanted, life); err != nil {
+			if err := admin.New(conn.Client).AddToken(ctx, token.Digest(), wanted, life); err != nil {
 				return err
 			}
 			return writeToken(env, args[0], token)
@@ -70,15 +70,15 @@ func newClusterToken(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func nodeRoles(words []string) (client.NodeRoles, error) {
+func nodeRoles(words []string) (admin.NodeRoles, error) {
 	known := strings.Split(config.RolesDefault, ",")
 	for _, w := range words {
 		if !slices.Contains(known, w) {
-			return client.NodeRoles{}, usage.Errorf("unknown node role %.20q; the roles are %s",
+			return admin.NodeRoles{}, usage.Errorf("unknown node role %.20q; the roles are %s",
 				w, config.RolesDefault)
 		}
 	}
-	return client.NodeRoles{
+	return admin.NodeRoles{
 		Voter:     slices.Contains(words, config.RoleVoter),
 		Miner:     slices.Contains(words, config.RoleMiner),
 		Validator: slices.Contains(words, config.RoleValidator),

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -53,7 +54,7 @@ func newDebugProfile(env *cli.Env) *cobra.Command {
 			}
 
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				profile, node, err := conn.Profile(ctx, kind, duration)
+				profile, node, err := admin.New(conn.Client).Profile(ctx, kind, duration)
 				if err != nil {
 					return err
 				}

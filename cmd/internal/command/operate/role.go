@@ -9,6 +9,7 @@ import (
 	"golang.org/x/crypto/sha3"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -49,7 +50,7 @@ func NewRole(env *cli.Env) *cobra.Command {
 				}
 
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-					err := conn.SetRole(ctx, who, cerberusv1.Role(role), grant)
+					err := admin.New(conn.Client).SetRole(ctx, who, cerberusv1.Role(role), grant)
 					if err != nil || !env.Brief() {
 						return err
 					}
@@ -121,7 +122,7 @@ func newRoleList(env *cli.Env) *cobra.Command {
 		Use: "list", Short: "List the accounts that hold roles", Args: cobra.NoArgs,
 		Example: "  cerberus role list",
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-			resp, err := conn.Roles(ctx)
+			resp, err := admin.New(conn.Client).Roles(ctx)
 			if err != nil {
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
@@ -133,7 +134,7 @@ func levelText(
 	if !s.GetReady() || s.GetLevel() == s.GetLevelKnown() {
 		return fmt.Sprint(s.GetLevel()), nil
 	}
-	nodes, err := conn.Nodes(ctx)
+	nodes, err := admin.New(conn.Client).Nodes(ctx)
 	if err != nil {
 		return "", err
 	}

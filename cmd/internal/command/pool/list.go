@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -68,7 +69,7 @@ func poolRows(pools []*cerberusv1.Pool) []poolRow {
 
 // showPools prints the pools with an address or account, or all of them.
 func showPools(ctx context.Context, env *cli.Env, conn *cli.Conn, address abi.Address) error {
-	resp, err := conn.Pools(ctx, 0, address)
+	resp, err := admin.New(conn.Client).Pools(ctx, 0, address)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -38,7 +39,7 @@ func NewBrainMembers(env *cli.Env) *cobra.Command {
 			}
 
 			for _, req := range changes {
-				if err := conn.SetBrainMembers(ctx, req); err != nil {
+				if err := admin.New(conn.Client).SetBrainMembers(ctx, req); err != nil {
 					return err
 				}
 			}
@@ -118,7 +119,7 @@ func (m brainRole) String() string {
 }
 
 func showMembers(ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID) error {
-	resp, err := conn.Pools(ctx, id, abi.Address{})
+	resp, err := admin.New(conn.Client).Pools(ctx, id, abi.Address{})
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/membership"
@@ -45,7 +45,7 @@ func newAdd(env *cli.Env) *cobra.Command {
 		Use: "add POOL", Short: "Admit a pool, and create its key file if it is missing (admins)",
 		Example: "  cerberus pool add lab.key --roles miner,validator", Args: cobra.ExactArgs(1),
 		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) (err error) {
-			terms := client.PoolTerms{
+			terms := admin.PoolTerms{
 				Miner: slices.Contains(roles, roleMiner), Validator: slices.Contains(roles, roleValidator),
 			}
 			if len(roles) == 0 || slices.ContainsFunc(roles, invalidRole) {
@@ -125,7 +125,7 @@ func newStake(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := conn.SetPoolStake(ctx, stake); err != nil || env.Quiet {
+			if err := admin.New(conn.Client).SetPoolStake(ctx, stake); err != nil || env.Quiet {
 				return err
 			}
 			if stake == "0" {

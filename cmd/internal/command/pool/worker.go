@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/membership"
@@ -138,7 +139,7 @@ func work(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (er
 		return err
 	}
 
-	cfg.Node = pool.WorkerService()
+	cfg.Node = admin.New(pool).WorkerService()
 	cfg.Cluster = hex.EncodeToString(status.GetClusterId())
 	cfg.LearnVoters = pool.LearnVoters
 	cfg.Validator = f.role == roleValidator

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -15,18 +15,18 @@ import (
 
 // listArchive prints the versions in the home's archive, or those of the seal that args names.
 func listArchive(env *cli.Env, conn *cli.Conn, args []string) error {
-	versions, err := conn.ArchivedVersions()
+	versions, err := publish.New(conn.Client).ArchivedVersions()
 	if err != nil {
 		return err
 	}
 	if len(args) > 0 {
-		versions = slices.DeleteFunc(versions, func(v client.ArchivedVersion) bool {
+		versions = slices.DeleteFunc(versions, func(v publish.ArchivedVersion) bool {
 			return v.Seal != args[0]
 		})
 	}
 
 	if env.JSON {
-		return env.PrintJSON(append([]client.ArchivedVersion{}, versions...))
+		return env.PrintJSON(append([]publish.ArchivedVersion{}, versions...))
 	}
 	if len(versions) == 0 && len(args) > 0 {
 		return env.Printf("this home has archived no version of %s\n", display.Plain(args[0]))
@@ -51,7 +51,7 @@ func forgetVersion(ctx context.Context, env *cli.Env, conn *cli.Conn, digest str
 			"prints it")
 	}
 
-	if err := lockSeals(ctx, env, func() error { return conn.ForgetVersion(module) }); err != nil {
+	if err := lockSeals(ctx, env, func() error { return publish.New(conn.Client).ForgetVersion(module) }); err != nil {
 		return err
 	}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -55,8 +55,8 @@ func addAllowCopy(c *cobra.Command, allow *bool) {
 }
 
 // parse returns the terms, or a usage error.
-func (f *termsFlags) parse() (client.SealTerms, error) {
-	terms := client.SealTerms{
+func (f *termsFlags) parse() (publish.SealTerms, error) {
+	terms := publish.SealTerms{
 		Name: f.name, Brain: abi.BrainID(f.brain), AllowCopy: f.allowCopy,
 		Allow: map[abi.Address]uint64{}, QuotasFrom: f.quotasFrom, VersionOf: f.versionOf,
 	}
@@ -109,7 +109,7 @@ func parseDays(flag, text string) (time.Duration, error) {
 }
 
 // addQuota applies one value of --allow.
-func addQuota(terms *client.SealTerms, who, value string) error {
+func addQuota(terms *publish.SealTerms, who, value string) error {
 	n, err := strconv.ParseUint(value, 10, 64)
 	if err != nil && (value != poolWord || who == poolWord) {
 		return fmt.Errorf("write ADDRESS=N or %s=N, where N is a number of questions", poolWord)

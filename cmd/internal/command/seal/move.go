@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/phases"
@@ -26,7 +27,7 @@ has returned. You must be the seals' author and an admin. See
 docs/operate/keys.md.`
 
 func newMove(env *cli.Env) *cobra.Command {
-	var move client.Move
+	var move publish.Move
 	c := &cobra.Command{
 		Use: "move OLD NEW", Short: "Move a client's purchases to its new address (vendors)",
 		Long: moveLong, Example: "  cerberus seal move 0x9e…41 0x5c…07", Args: cobra.ExactArgs(2),
@@ -53,7 +54,7 @@ func newMove(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func movePurchases(ctx context.Context, env *cli.Env, conn *cli.Conn, move client.Move) error {
+func movePurchases(ctx context.Context, env *cli.Env, conn *cli.Conn, move publish.Move) error {
 	// The wait can take minutes, so it is announced in a pipe too.
 	var announce sync.Once
 	ctx = client.WithEvents(ctx, func(e client.Event) {
@@ -65,7 +66,7 @@ func movePurchases(ctx context.Context, env *cli.Env, conn *cli.Conn, move clien
 		}
 	})
 
-	moved, err := conn.Move(ctx, move)
+	moved, err := publish.New(conn.Client).Move(ctx, move)
 	if err != nil {
 		return err
 	}
@@ -86,7 +87,7 @@ func movePurchases(ctx context.Context, env *cli.Env, conn *cli.Conn, move clien
 	return nil
 }
 
-func printMove(env *cli.Env, moved *client.Moved) error {
+func printMove(env *cli.Env, moved *publish.Moved) error {
 	if env.JSON {
 		return env.PrintJSON(moved)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -20,12 +21,12 @@ import (
 // printPublishedSeal prints a new record, and returns an error that names the members that have not
 // confirmed it.
 func printPublishedSeal(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, s *publish.SealStatus,
 ) error {
 	return cmp.Or(printSeal(ctx, env, conn, s), unconfirmedError(s))
 }
 
-func unconfirmedError(s *client.SealStatus) error {
+func unconfirmedError(s *publish.SealStatus) error {
 	missing := s.Unconfirmed()
 	if len(missing) == 0 {
 		return nil
@@ -43,7 +44,7 @@ func membersText(members []abi.Address) string {
 }
 
 // copyWarning returns a warning if the quotas suffice to imitate a Brain, or else "".
-func copyWarning(s *client.SealStatus) string {
+func copyWarning(s *publish.SealStatus) string {
 	if !seller.AllowsImitation(s) {
 		return ""
 	}
@@ -61,13 +62,13 @@ func partText(part string, percent uint32) string {
 	return text
 }
 
-func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus) error {
+func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *publish.SealStatus) error {
 	warning := copyWarning(s)
 	part, percent := seller.AuthorPart(ctx, conn.Client, s.Seal)
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(struct {
-			*client.SealStatus
+			*publish.SealStatus
 
 			AuthorPart string `json:"author_part,omitempty"`
 			Warning    string `json:"warning,omitempty"`
@@ -146,7 +147,7 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 }
 
 // confirmationText describes the response of the i-th member, if it was asked.
-func confirmationText(s *client.SealStatus, i int) string {
+func confirmationText(s *publish.SealStatus, i int) string {
 	if len(s.Reports) == 0 {
 		return ""
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
@@ -58,10 +58,10 @@ func newProve(env *cli.Env) *cobra.Command {
 func (f *prover) run(ctx context.Context, conn *cli.Conn, args []string) error {
 	result := struct {
 		File string `json:"file"`
-		client.ProofJob
+		publish.ProofJob
 	}{File: cmp.Or(f.out, strings.TrimSuffix(args[0], ".request")+".certificate")}
 
-	opts := client.ProveOptions{Confirm: func(job client.ProofJob) error {
+	opts := publish.ProveOptions{Confirm: func(job publish.ProofJob) error {
 		conn.Progress.Done()
 		result.ProofJob = job
 		return f.review(conn, job)
@@ -85,7 +85,7 @@ func (f *prover) run(ctx context.Context, conn *cli.Conn, args []string) error {
 		}
 	}
 
-	file, err := conn.Prove(ctx, request, opts)
+	file, err := publish.New(conn.Client).Prove(ctx, request, opts)
 	conn.Progress.Done()
 	if err != nil {
 		return err
@@ -103,7 +103,7 @@ func (f *prover) run(ctx context.Context, conn *cli.Conn, args []string) error {
 }
 
 // review refuses an unknown requester, and asks the author to confirm the job.
-func (f *prover) review(conn *cli.Conn, job client.ProofJob) error {
+func (f *prover) review(conn *cli.Conn, job publish.ProofJob) error {
 	if err := audit.CheckRequester(job, conn.Address(), f.requester); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
@@ -71,7 +72,7 @@ func newPublish(env *cli.Env) *cobra.Command {
 			defer publication.Close()
 
 			return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
-				return publish(ctx, c, env, conn, publication, terms)
+				return publishFile(ctx, c, env, conn, publication, terms)
 			})(c, nil)
 		},
 	}
@@ -87,9 +88,9 @@ func newPublish(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func publish(
+func publishFile(
 	ctx context.Context, c *cobra.Command, env *cli.Env, conn *cli.Conn,
-	publication *seller.Publication, terms client.SealTerms,
+	publication *seller.Publication, terms publish.SealTerms,
 ) error {
 	published, err := publication.Publish(ctx, conn.Client, terms)
 	if err != nil {

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
 // quotaLines describes each quota, with the questions that the confirming members have counted.
-func quotaLines(s *client.SealStatus) []string {
+func quotaLines(s *publish.SealStatus) []string {
 	if text := display.Quota(s.Quota); text != "" {
 		return []string{"you have " + text}
 	}
@@ -49,7 +49,7 @@ func quotaLines(s *client.SealStatus) []string {
 }
 
 // accountUsageText describes the use of an account's quota, given the current members' counts.
-func accountUsageText(s *client.SealStatus, account abi.Address, asked, quota uint64) string {
+func accountUsageText(s *publish.SealStatus, account abi.Address, asked, quota uint64) string {
 	absent := len(s.Unconfirmed())
 	total, kept := s.Totals[account]
 	if !kept {
@@ -76,7 +76,7 @@ func usageText(asked, quota uint64, absent int) string {
 }
 
 // printQuotasElsewhere lists the quotas that a seal had in other clusters.
-func printQuotasElsewhere(s *client.SealStatus, line func(label, format string, args ...any)) {
+func printQuotasElsewhere(s *publish.SealStatus, line func(label, format string, args ...any)) {
 	for _, cluster := range slices.Sorted(maps.Keys(s.QuotasElsewhere)) {
 		q := s.QuotasElsewhere[cluster]
 		line("note", "in another cluster the seal had the quotas below; to grant them here, with counts "+
@@ -89,7 +89,7 @@ func printQuotasElsewhere(s *client.SealStatus, line func(label, format string, 
 }
 
 // printRemainders lists each account's remainder before and after a change of members.
-func printRemainders(s *client.SealStatus, line func(label, format string, args ...any)) {
+func printRemainders(s *publish.SealStatus, line func(label, format string, args ...any)) {
 	changed := false
 	for _, r := range s.Remainders.Accounts {
 		name := r.Account.String()

@@ -8,13 +8,14 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 )
 
 func TestPrintRemainders(t *testing.T) {
-	s := &client.SealStatus{Seal: &client.Seal{Name: "risk"}, Remainders: &client.Remainders{
+	s := &publish.SealStatus{Seal: &client.Seal{Name: "risk"}, Remainders: &publish.Remainders{
 		Absent: []abi.Address{{7}},
-		Accounts: []client.Remainder{
+		Accounts: []publish.Remainder{
 			{Before: 30, After: 20, Gain: -10},
 			{Account: abi.Address{1}, After: 400, Gain: 400},
 		},
@@ -38,11 +39,11 @@ func TestPrintRemainders(t *testing.T) {
 
 func TestKeptQuotaShowsTotal(t *testing.T) {
 	buyer := abi.Address{1}
-	s := &client.SealStatus{
+	s := &publish.SealStatus{
 		Seal:    new(client.Seal),
-		Quotas:  &client.SealQuotas{Accounts: map[abi.Address]uint64{buyer: 175}},
-		Totals:  map[abi.Address]client.QuotaTotal{buyer: {Granted: 1000, AskedOfFormer: 300}},
-		Reports: []client.MemberReport{{Confirmed: true, Asked: map[abi.Address]uint64{buyer: 600}}},
+		Quotas:  &publish.SealQuotas{Accounts: map[abi.Address]uint64{buyer: 175}},
+		Totals:  map[abi.Address]publish.QuotaTotal{buyer: {Granted: 1000, AskedOfFormer: 300}},
+		Reports: []publish.MemberReport{{Confirmed: true, Asked: map[abi.Address]uint64{buyer: 600}}},
 	}
 	want := buyer.String() + "  900 of 1000 asked; the members divide a quota of 175"
 	if got := quotaLines(s); len(got) != 1 || got[0] != want {
@@ -54,18 +55,19 @@ func TestKeptQuotaShowsTotal(t *testing.T) {
 }
 
 func TestQuotaLines(t *testing.T) {
-	present := client.MemberReport{Confirmed: true, AskedByAnybody: 20}
+	present := publish.MemberReport{Confirmed: true, AskedByAnybody: 20}
 	for _, c := range []struct {
 		quota  uint64
-		second client.MemberReport
+		second publish.MemberReport
 		want   string
 	}{
 		{100, present, "anybody else  40 of 100 asked"},
-		{100, client.MemberReport{}, "anybody else  at least 20 of 100 asked (1 member did not report)"},
+		{100, publish.MemberReport{}, "anybody else  at least 20 of 100 asked (1 member did not report)"},
 		{30, present, "anybody else  40 asked; the quota is now 30"},
 	} {
-		got := quotaLines(&client.SealStatus{
-			Quotas: &client.SealQuotas{Anybody: c.quota}, Reports: []client.MemberReport{present, c.second},
+		got := quotaLines(&publish.SealStatus{
+			Quotas:  &publish.SealQuotas{Anybody: c.quota},
+			Reports: []publish.MemberReport{present, c.second},
 		})
 		if !slices.Equal(got, []string{c.want}) {
 			t.Errorf("quotaLines = %q, want %q", got, c.want)

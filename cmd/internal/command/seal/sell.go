@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
@@ -36,7 +37,7 @@ it from "cerberus account export".`
 
 // saleView is the JSON form of a sale.
 type saleView struct {
-	*client.Sold
+	*publish.Sold
 
 	// Quota is the client's total, including earlier sales, and Kept has those of kept versions.
 	Quota uint64            `json:"quota"`
@@ -50,7 +51,7 @@ type saleView struct {
 }
 
 func newSell(env *cli.Env) *cobra.Command {
-	var s client.Sale
+	var s publish.Sale
 	var offer offerFlags
 	c := &cobra.Command{
 		Use: "sell NAME ADDRESS QUESTIONS", Short: "Give a client a quota and the units for it (vendors)",
@@ -93,7 +94,7 @@ func newSell(env *cli.Env) *cobra.Command {
 }
 
 func sell(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale, offer *seller.OfferRequest,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, s publish.Sale, offer *seller.OfferRequest,
 ) error {
 	sold, err := seller.Sell(ctx, conn.Client, s, offer)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
@@ -61,17 +61,19 @@ func newSet(env *cli.Env) *cobra.Command {
 
 // setSeal changes a seal, and renews its kept versions.
 func setSeal(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, name string, terms client.SealTerms,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, name string, terms publish.SealTerms,
 ) error {
-	kept, listErr := conn.KeptSeals(ctx, name) // The seal's period may change below.
-	status, err := conn.SetSeal(ctx, name, terms)
+	kept, listErr := publish.New(conn.Client).KeptSeals(ctx,
+		name) // The seal's period may change below.
+	status, err := publish.New(conn.Client).SetSeal(ctx, name, terms)
 	if err != nil {
 		return err
 	}
 
 	errs := []error{printPublishedSeal(ctx, env, conn, status), listErr}
 	for _, s := range kept.Covered {
-		renewed, err := conn.SetSeal(ctx, s.Name, client.SealTerms{Valid: terms.Valid})
+		renewed, err := publish.New(conn.Client).SetSeal(ctx, s.Name,
+			publish.SealTerms{Valid: terms.Valid})
 		conn.Progress.Done()
 		if err != nil {
 			errs = append(errs, fmt.Errorf("renew the kept version %s: %w", s.Name, err))
@@ -87,7 +89,7 @@ func setSeal(
 }
 
 // noticeUncovered names the possible versions of a seal that a sale or renewal has left out.
-func noticeUncovered(env *cli.Env, name string, kept client.KeptSeals) (err error) {
+func noticeUncovered(env *cli.Env, name string, kept publish.KeptSeals) (err error) {
 	for _, s := range kept.Ending {
 		err = errors.Join(err, env.NoticeLine(fmt.Sprintf("the kept version %s is unchanged: it has its "+
 			"own --valid, and its last day is %s", s.Name, s.LastDay.Format(time.DateOnly))))

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 )
 
@@ -45,7 +46,7 @@ func showSeals(ctx context.Context, env *cli.Env, conn *cli.Conn, args []string)
 		return listSeals(ctx, env, conn)
 	}
 
-	status, err := conn.SealStatus(ctx, args[0])
+	status, err := publish.New(conn.Client).SealStatus(ctx, args[0])
 	if err != nil {
 		return err
 	}

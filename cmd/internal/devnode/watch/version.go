@@ -10,7 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
@@ -158,7 +159,7 @@ func refusal(reasons []toolchain.Reason) error {
 // install makes the node run a version, and moves the client's pin to it.
 func install(ctx context.Context, cfg Config, v *version) error {
 	if v.report.Sealed {
-		return seller.WithLock(ctx, cfg.Home, func() {}, func() error { return publish(ctx, cfg, v) })
+		return seller.WithLock(ctx, cfg.Home, func() {}, func() error { return publishSeal(ctx, cfg, v) })
 	}
 
 	_, err := modules.Install(ctx, cfg.Client, v.file, "", 0, modules.Previous{Withdraw: true})
@@ -169,7 +170,7 @@ func install(ctx context.Context, cfg Config, v *version) error {
 func withdraw(ctx context.Context, cfg Config, b Brain) error {
 	if b.Sealed {
 		return seller.WithLock(ctx, cfg.Home, func() {}, func() error {
-			_, err := cfg.Client.RemoveSeal(ctx, b.Name)
+			_, err := publish.New(cfg.Client).RemoveSeal(ctx, b.Name)
 			return err
 		})
 	}
@@ -178,10 +179,10 @@ func withdraw(ctx context.Context, cfg Config, b Brain) error {
 	if err != nil {
 		return err
 	}
-	return cfg.Client.Retire(ctx, number)
+	return admin.New(cfg.Client).Retire(ctx, number)
 }
 
-func publish(ctx context.Context, cfg Config, v *version) error {
+func publishSeal(ctx context.Context, cfg Config, v *version) error {
 	publication, err := seller.OpenPublication(seller.Source{File: v.file})
 	if err != nil {
 		return err
@@ -189,7 +190,7 @@ func publish(ctx context.Context, cfg Config, v *version) error {
 	defer publication.Close()
 
 	// Every saved file is a new version, which would fill the home's archive.
-	terms := client.SealTerms{Warn: v.report.warn, NoArchive: true}
+	terms := publish.SealTerms{Warn: v.report.warn, NoArchive: true}
 	published, err := publication.Publish(ctx, cfg.Client, terms)
 	if err != nil {
 		return err

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -69,7 +71,7 @@ func (r *rig) wantReadiness(code string) {
 }
 
 func (r *rig) setPrice(price string) {
-	must(r.author.SetSeal(r.t.Context(), "risk", client.SealTerms{Price: price}))
+	must(publish.New(r.author).SetSeal(r.t.Context(), "risk", publish.SealTerms{Price: price}))
 }
 
 func withPriceLimit(budget, limit string) gateway.Options {
@@ -159,7 +161,8 @@ func TestReadiness(t *testing.T) {
 	t.Parallel()
 	r := newVendor(t)
 	openToClients := func(open bool) {
-		must(r.author.SetPolicy(t.Context(), &cerberusv1.SetPolicyRequest{OpenToClients: &open}))
+		must(admin.New(r.author).SetPolicy(t.Context(),
+			&cerberusv1.SetPolicyRequest{OpenToClients: &open}))
 	}
 
 	r.allow(0)
@@ -196,7 +199,7 @@ func TestReadiness(t *testing.T) {
 	r.frozen.Store(false)
 	r.wantReadiness("ok")
 
-	must(r.author.RemoveSeal(t.Context(), "risk"))
+	must(publish.New(r.author).RemoveSeal(t.Context(), "risk"))
 	r.wantReadiness(reasonWithdrawn)
 	r.wantPaid(0)
 }

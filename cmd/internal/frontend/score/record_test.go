@@ -16,6 +16,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
@@ -109,7 +110,8 @@ func TestRecordKeepsLargeAndConcurrentCalls(t *testing.T) {
 	r := newCommittedVendor(t)
 	r.allow(999)
 	buyer := r.buyer.Address()
-	must(r.author.IssueUnits(t.Context(), &cerberusv1.IssueUnitsRequest{To: buyer[:], Amount: "999"}))
+	must(admin.New(r.author).IssueUnits(t.Context(),
+		&cerberusv1.IssueUnitsRequest{To: buyer[:], Amount: "999"}))
 	r.serveRecorded(t.TempDir())
 
 	// The first call has no failover, and the others can share batches.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
@@ -82,7 +83,7 @@ func TestRemedies(t *testing.T) {
 	r.setPrice("2")
 	r.wantRemedy("elsewhere", 1)
 	r.setPrice("1")
-	must(r.author.RemoveSeal(t.Context(), "risk"))
+	must(publish.New(r.author).RemoveSeal(t.Context(), "risk"))
 	r.wantRemedy("elsewhere", 1)
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
@@ -59,8 +59,9 @@ func TestPinnedServerAnswersOnlyWithItsVersion(t *testing.T) {
 
 	next := blindtest.New(t, withAdvisoryRange)
 	v2 := abi.SumDigest(next.Module).String()
-	must(0, r.author.KeepSeal(t.Context(), "risk", "risk-1"))
-	must(r.author.PublishSealedBrain(t.Context(), next.Module, next.Model, client.SealTerms{}))
+	must(0, publish.New(r.author).KeepSeal(t.Context(), "risk", "risk-1"))
+	must(publish.New(r.author).PublishSealedBrain(t.Context(), next.Module, next.Model,
+		publish.SealTerms{}))
 	production, shadow := r.replicaOf(redis, "risk@"+v1), r.replicaOf(redis, "risk@"+v2)
 
 	shadow.wantVersion(scorePath, oneRow, "a", v2, "")

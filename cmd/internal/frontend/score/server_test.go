@@ -21,6 +21,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -107,11 +109,12 @@ func newVendor(t *testing.T, changes ...func(*blindtest.Brain)) *rig {
 	}})
 	b := blindtest.New(t, changes...)
 	address := user.Address()
-	must(0, r.author.SetNetwork(ctx,
+	must(0, admin.New(r.author).SetNetwork(ctx,
 		&cerberusv1.Terms{PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 100}))
-	must(r.author.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: address[:], Amount: "99"}))
-	must(r.author.PublishSealedBrain(ctx, b.Module, b.Model,
-		client.SealTerms{Price: "1", Allow: map[abi.Address]uint64{address: 20}}))
+	must(admin.New(r.author).IssueUnits(ctx,
+		&cerberusv1.IssueUnitsRequest{To: address[:], Amount: "99"}))
+	must(publish.New(r.author).PublishSealedBrain(ctx, b.Module, b.Model,
+		publish.SealTerms{Price: "1", Allow: map[abi.Address]uint64{address: 20}}))
 	r.buyer = user
 	return r
 }
@@ -216,8 +219,8 @@ func (r *rig) wantPaid(rows float64) {
 }
 
 func (r *rig) allow(rows uint64) {
-	must(r.author.SetSeal(r.t.Context(), "risk",
-		client.SealTerms{Allow: map[abi.Address]uint64{r.buyer.Address(): rows}}))
+	must(publish.New(r.author).SetSeal(r.t.Context(), "risk",
+		publish.SealTerms{Allow: map[abi.Address]uint64{r.buyer.Address(): rows}}))
 }
 
 func rowsOf(n int) string { return `{"rows":[` + strings.Repeat(`{"x":1},`, n-1) + `{"x":1}]}` }

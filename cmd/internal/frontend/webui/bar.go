@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 )
 
 const (
@@ -50,7 +51,7 @@ func (s *Server) pulse(ctx context.Context, lang string) pulse {
 	}
 	_, err := c.Connect(ctx, false)
 	if err == nil {
-		network, failed := c.Network(ctx)
+		network, failed := admin.New(c).Network(ctx)
 		switch {
 		case failed == nil:
 			p.Units = network.GetBooks() != nil

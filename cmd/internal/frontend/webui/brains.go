@@ -9,6 +9,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -21,8 +23,8 @@ type brainKeeper interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 	Summaries(ctx context.Context, language string) ([]client.Summary, error)
 	Seals(ctx context.Context, language string) ([]gateway.Sealed, error)
-	SealStatus(ctx context.Context, name string) (*client.SealStatus, error)
-	Exams(ctx context.Context) ([]client.Exam, error)
+	SealStatus(ctx context.Context, name string) (*publish.SealStatus, error)
+	Exams(ctx context.Context) ([]admin.Exam, error)
 	// learn caches the descriptions of Brains, with a short timeout.
 	learn(ctx context.Context, brains []*cerberusv1.Brain)
 	// said returns a cached description, or nil.
@@ -49,13 +51,13 @@ func (r brainReader) Seals(ctx context.Context, language string) ([]gateway.Seal
 }
 
 // SealStatus describes a seal.
-func (r brainReader) SealStatus(ctx context.Context, name string) (*client.SealStatus, error) {
-	return r.client.SealStatus(ctx, name)
+func (r brainReader) SealStatus(ctx context.Context, name string) (*publish.SealStatus, error) {
+	return publish.New(r.client).SealStatus(ctx, name)
 }
 
 // Exams lists those of the cluster.
-func (r brainReader) Exams(ctx context.Context) ([]client.Exam, error) {
-	return r.client.Exams(ctx)
+func (r brainReader) Exams(ctx context.Context) ([]admin.Exam, error) {
+	return admin.New(r.client).Exams(ctx)
 }
 
 func (r brainReader) said(b *cerberusv1.Brain) schema {
@@ -83,7 +85,7 @@ type brainsView struct {
 	// Priced and Owned tell that there is something to say in these columns.
 	Priced, Owned bool
 	// MoreExams reports that Exams is incomplete.
-	Exams     []client.Exam
+	Exams     []admin.Exam
 	MoreExams bool
 }
 

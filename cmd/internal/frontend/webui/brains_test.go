@@ -10,6 +10,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -51,12 +53,12 @@ func (f fakeBrains) Summaries(ctx context.Context, language string) ([]client.Su
 
 func (f fakeBrains) Seals(context.Context, string) ([]gateway.Sealed, error) { return nil, nil }
 
-func (f fakeBrains) SealStatus(context.Context, string) (*client.SealStatus, error) {
+func (f fakeBrains) SealStatus(context.Context, string) (*publish.SealStatus, error) {
 	return nil, client.ErrNoSeal
 }
 
-func (f fakeBrains) Exams(context.Context) ([]client.Exam, error) {
-	return []client.Exam{{Name: "hidden-set", Rows: 4, Scores: []client.ExamScore{
+func (f fakeBrains) Exams(context.Context) ([]admin.Exam, error) {
+	return []admin.Exam{{Name: "hidden-set", Rows: 4, Scores: []admin.ExamScore{
 		{Brain: "entrant", Right: 2, Accuracy: .5, Low: .15, High: .85},
 	}}}, nil
 }

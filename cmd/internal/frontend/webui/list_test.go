@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -57,8 +58,8 @@ func TestListKeepsNotAskedApartFromNotListed(t *testing.T) {
 	f, key := listtest.File(t,
 		list.Options{Keys: []list.Column{{Name: "name", Rule: list.Name}}, Values: []string{"reason"}},
 		list.Entry{Keys: []string{"Acme Trading"}, Values: []string{"<b>fraud</b>"}})
-	terms := client.SealTerms{Anybody: new(uint64(4))}
-	if _, err := admin.PublishList(t.Context(), f, f.Size(), key, terms); err != nil {
+	terms := publish.SealTerms{Anybody: new(uint64(4))}
+	if _, err := publish.New(admin).PublishList(t.Context(), f, f.Size(), key, terms); err != nil {
 		t.Fatal(err)
 	}
 	ask := func(key string) string {
@@ -102,8 +103,8 @@ func TestListShowsTitleSimilarityAndOtherColumns(t *testing.T) {
 		Title: "Barred <i>traders</i>", Source: "Court gazette",
 		Keys: []list.Column{{Name: "name", Rule: list.Party}, {Name: "born", Rule: list.Date}},
 	}, list.Entry{Keys: []string{"QUESSARD, Milo", "1970"}})
-	terms := client.SealTerms{Anybody: new(uint64(100))}
-	if _, err := admin.PublishList(t.Context(), f, f.Size(), key, terms); err != nil {
+	terms := publish.SealTerms{Anybody: new(uint64(100))}
+	if _, err := publish.New(admin).PublishList(t.Context(), f, f.Size(), key, terms); err != nil {
 		t.Fatal(err)
 	}
 	_, page := v.call("GET /view/ask?brain=watch", nil)
@@ -122,8 +123,9 @@ func TestListShowsTitleSimilarityAndOtherColumns(t *testing.T) {
 func TestSealedBrainShowsTheWordOfItsMember(t *testing.T) {
 	v, admin := sealVisitor(t)
 	b := blindtest.New(t)
-	terms := client.SealTerms{Name: "renamed", Anybody: new(uint64(1))}
-	if _, err := admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms); err != nil {
+	terms := publish.SealTerms{Name: "renamed", Anybody: new(uint64(1))}
+	if _, err := publish.New(admin).PublishSealedBrain(t.Context(), b.Module, b.Model,
+		terms); err != nil {
 		t.Fatal(err)
 	}
 	_, page := v.call("GET /view/ask", nil)

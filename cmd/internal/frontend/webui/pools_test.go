@@ -16,6 +16,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -109,7 +110,7 @@ func TestBrainWithoutPools(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(c.Close)
-		v.server.units = c
+		v.server.units = admin.New(c)
 		_, page := v.call("GET /view/brains?brain=brain-1", nil)
 		wantText(t, page, "1, brain-1", "!Miners")
 	}

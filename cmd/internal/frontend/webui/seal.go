@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -17,7 +18,7 @@ import (
 
 // sealView is the page of a sealed Brain or list.
 type sealView struct {
-	*client.SealStatus
+	*publish.SealStatus
 
 	Title, Summary string
 	// Valid is the seal's last day.
@@ -66,7 +67,7 @@ func (s *Server) showSeal(v *visit, name string) (part, error) {
 }
 
 // usage joins the members' counts with the author's quotas and this month's receipts.
-func (s *Server) usage(ctx context.Context, status *client.SealStatus) (*usageView, error) {
+func (s *Server) usage(ctx context.Context, status *publish.SealStatus) (*usageView, error) {
 	month, _ := billing.ParseMonth("", s.guard.now()) // The current month is valid.
 	earned, err := billing.Earnings(ctx, s.units.BookedReceipts, status.Author, status.Name, month)
 	if err != nil {
@@ -82,7 +83,7 @@ func (s *Server) usage(ctx context.Context, status *client.SealStatus) (*usageVi
 		}
 		out.Part = billing.Part(price, network.GetTerms().GetOwnerShare())
 	}
-	quotas := cmp.Or(status.Quotas, new(client.SealQuotas))
+	quotas := cmp.Or(status.Quotas, new(publish.SealQuotas))
 	asked, pool := make(map[abi.Address]uint64), clientUsage{Granted: "–", Earned: "0"}
 	for account := range quotas.Accounts {
 		asked[account] = 0

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 )
@@ -115,7 +116,7 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{client: c, guard: guard, words: w, html: html, tasks: c, units: c}
+	s := &Server{client: c, guard: guard, words: w, html: html, tasks: c, units: admin.New(c)}
 	if s.heart.anonymous, err = c.WithIdentity(nil); err != nil {
 		return nil, err
 	}
@@ -129,7 +130,7 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 		})
 		return g
 	})
-	s.library.shelf, s.drafts = &librarian{Client: c, gateway: s.gateway}, newDraftPage(c)
+	s.library.shelf, s.drafts = &librarian{Client: c, gateway: s.gateway}, newDraftPage(admin.New(c))
 	s.keys.pins, s.keys.work = c, keybackup.Work
 	s.brains = brainReader{s}
 	s.chat = chatPage{open: s.openChat, conversations: make(map[string]*conversation)}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/pooltest"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -32,14 +33,14 @@ func main() {
 	bond := flag.String("bond", "", "`units` to bond")
 	flag.Parse()
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
-	terms := client.PoolTerms{Miner: true, Brain: abi.BrainID(*brain), Bond: *bond}
+	terms := admin.PoolTerms{Miner: true, Brain: abi.BrainID(*brain), Bond: *bond}
 	if err := run(*home, *node, terms, log); err != nil {
 		log.Error("the cheat failed", "error", err)
 		os.Exit(1) //nolint:forbidigo // this is main
 	}
 }
 
-func run(home, node string, terms client.PoolTerms, log *slog.Logger) error {
+func run(home, node string, terms admin.PoolTerms, log *slog.Logger) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	sandbox, err := runtime.New(ctx, runtime.Config{})
@@ -57,7 +58,7 @@ func run(home, node string, terms client.PoolTerms, log *slog.Logger) error {
 	if terms.Key, err = identity.GenerateKey(rand.Reader); err != nil {
 		return err
 	}
-	if err := account.SetPool(ctx, terms.Key.Address(), terms); err != nil {
+	if err := admin.New(account).SetPool(ctx, terms.Key.Address(), terms); err != nil {
 		return err
 	}
 	pool, err := account.WithIdentity(terms.Key)
@@ -69,8 +70,9 @@ func run(home, node string, terms client.PoolTerms, log *slog.Logger) error {
 		return err
 	}
 	cfg := worker.Config{
-		Node: pool.WorkerService(), Key: terms.Key, Cluster: hex.EncodeToString(status.GetClusterId()),
-		Slots: 1, MemoryBytes: 1 << 30, CacheDir: filepath.Join(home, "cache"), Sandbox: sandbox,
+		Node: admin.New(pool).WorkerService(), Key: terms.Key,
+		Cluster: hex.EncodeToString(status.GetClusterId()),
+		Slots:   1, MemoryBytes: 1 << 30, CacheDir: filepath.Join(home, "cache"), Sandbox: sandbox,
 		Release: status.GetVersion(), Log: log,
 	}
 	pooltest.Cheat(&cfg)

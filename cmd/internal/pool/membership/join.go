@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -92,7 +93,7 @@ func raiseBond(
 		return nil, usage.Wrap(err)
 	}
 
-	terms := client.PoolTerms{
+	terms := admin.PoolTerms{
 		Miner:     old.GetMiner() || !o.Validator,
 		Validator: old.GetValidator() || o.Validator,
 		Brain:     o.Brain,
@@ -109,7 +110,7 @@ func raiseBond(
 	}
 
 	if !canWork || asked > had {
-		err = c.SetPool(ctx, key.Address(), terms)
+		err = admin.New(c).SetPool(ctx, key.Address(), terms)
 	}
 
 	joined := &Joined{Key: key, Bond: BondAsAsked, Had: had, Asked: asked}

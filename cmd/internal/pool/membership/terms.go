@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -15,7 +16,7 @@ import (
 // Admit adds a pool that is trusted like a node, or changes its terms. With keepAccount, an
 // existing pool keeps the account that gets its pay.
 func Admit(
-	ctx context.Context, c *client.Client, pool abi.Address, terms client.PoolTerms, keepAccount bool,
+	ctx context.Context, c *client.Client, pool abi.Address, terms admin.PoolTerms, keepAccount bool,
 ) error {
 	old, err := find(ctx, c, pool)
 	if err != nil {
@@ -25,7 +26,7 @@ func Admit(
 	if keepAccount {
 		copy(terms.Account[:], old.GetAccount())
 	}
-	return c.SetPool(ctx, pool, terms)
+	return admin.New(c).SetPool(ctx, pool, terms)
 }
 
 // SetBond raises or lowers the bond of a bonded pool. The amount is in its canonical spelling.
@@ -40,7 +41,7 @@ func SetBond(ctx context.Context, c *client.Client, pool abi.Address, bond strin
 		return usage.Errorf("to withdraw the whole bond, run `cerberus pool remove %s`", pool)
 	}
 
-	return c.SetPool(ctx, pool, client.PoolTerms{
+	return admin.New(c).SetPool(ctx, pool, admin.PoolTerms{
 		Miner: old.GetMiner(), Validator: old.GetValidator(), Brain: abi.BrainID(old.GetBrain()),
 		Bond: bond,
 	})
@@ -53,7 +54,7 @@ func Remove(ctx context.Context, c *client.Client, pool abi.Address) (*cerberusv
 		return nil, err
 	}
 
-	err = c.SetPool(ctx, pool, client.PoolTerms{})
+	err = admin.New(c).SetPool(ctx, pool, admin.PoolTerms{})
 	if refusal, refused := errors.AsType[*client.RPCError](err); refused && old.GetBrain() != 0 {
 		switch refusal.Reason {
 		case "bond_too_small":
@@ -68,7 +69,7 @@ func Remove(ctx context.Context, c *client.Client, pool abi.Address) (*cerberusv
 
 // find returns the record of a pool, which is empty if there is no such pool.
 func find(ctx context.Context, c *client.Client, pool abi.Address) (*cerberusv1.Pool, error) {
-	resp, err := c.Pools(ctx, 0, pool)
+	resp, err := admin.New(c).Pools(ctx, 0, pool)
 	if err != nil {
 		return nil, err
 	}

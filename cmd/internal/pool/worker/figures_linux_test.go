@@ -21,6 +21,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -123,7 +124,7 @@ func startSite(t *testing.T, roles string) *site {
 	// Clients and workers call the first node, which is a follower.
 	last := s.status(t, 2)
 	if !bytes.Equal(last.GetLeaderAddress(), last.GetNodeAddress()) {
-		must(t, s.TransferLeadership(t.Context(), abi.Address(last.GetNodeAddress())))
+		must(t, admin.New(s.Client).TransferLeadership(t.Context(), abi.Address(last.GetNodeAddress())))
 	}
 	return s
 }
@@ -143,8 +144,8 @@ func (s *site) install(t *testing.T, name string, mode client.AttestMode) *clien
 	module, moduleErr := os.ReadFile(repository + "bin/brains/" + name + ".wasm")
 	model, err := os.ReadFile(repository + "bin/brains/" + name + ".model")
 	must(t, errors.Join(moduleErr, err))
-	_, err = s.Register(t.Context(), id, module, model)
-	must(t, errors.Join(err, s.Activate(t.Context(), id, abi.SumDigest(module))))
+	_, err = admin.New(s.Client).Register(t.Context(), id, module, model)
+	must(t, errors.Join(err, admin.New(s.Client).Activate(t.Context(), id, abi.SumDigest(module))))
 	c, err := client.New(client.Config{Node: s.urls[0], AllowDevelopmentSetup: true})
 	must(t, err)
 	t.Cleanup(c.Close)
@@ -155,7 +156,7 @@ func (s *site) install(t *testing.T, name string, mode client.AttestMode) *clien
 
 func (s *site) admit(t *testing.T) *identity.Key {
 	key := hosttest.Key(t)
-	must(t, s.SetPool(t.Context(), key.Address(), client.PoolTerms{Miner: true}))
+	must(t, admin.New(s.Client).SetPool(t.Context(), key.Address(), admin.PoolTerms{Miner: true}))
 	return key
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/pooltest"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
 	"github.com/cerberus-host/cerberus/host"
@@ -89,16 +90,16 @@ func newRig(t *testing.T, nodes int, more ...func(*host.Options)) *rig {
 		revokeValidators(t, r.admin)
 	}
 	r.lab, r.annex = r.admit(), r.admit()
-	must(t, r.admin.SetNetwork(ctx, &cerberusv1.Terms{
+	must(t, admin.New(r.admin).SetNetwork(ctx, &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_PROOF, MinerShare: 80, ValidatorShare: 10, FundShare: 10,
 	}))
-	must(t, r.admin.SetPoolStake(ctx, "10"))
+	must(t, admin.New(r.admin).SetPoolStake(ctx, "10"))
 	r.user = r.fund(hosttest.Key(t))
 	for brain := proved; brain <= rerun; brain++ {
-		_, err = r.admin.Act(ctx, &typed.SetPrice{Brain: uint64(brain), Price: typed.Unit})
+		_, err = admin.New(r.admin).Act(ctx, &typed.SetPrice{Brain: uint64(brain), Price: typed.Unit})
 		must(t, err)
 		for _, validators := range []bool{false, true} {
-			must(t, r.admin.SetBrainMembers(ctx, &cerberusv1.SetBrainMembersRequest{
+			must(t, admin.New(r.admin).SetBrainMembers(ctx, &cerberusv1.SetBrainMembersRequest{
 				Brain: uint32(brain), Validators: validators, Open: true,
 			}))
 		}
@@ -107,11 +108,12 @@ func newRig(t *testing.T, nodes int, more ...func(*host.Options)) *rig {
 }
 
 // revokeValidators keeps the founders of a cluster from giving verdicts.
-func revokeValidators(t *testing.T, admin *client.Client) {
-	nodes, err := admin.Nodes(t.Context())
+func revokeValidators(t *testing.T, c *client.Client) {
+	nodes, err := admin.New(c).Nodes(t.Context())
 	must(t, err)
 	for _, n := range nodes {
-		must(t, admin.SetRole(t.Context(), abi.Address(n.GetAddress()), cerberusv1.Role_ROLE_VALIDATOR,
+		must(t, admin.New(c).SetRole(t.Context(), abi.Address(n.GetAddress()),
+			cerberusv1.Role_ROLE_VALIDATOR,
 			false))
 	}
 }
@@ -160,7 +162,7 @@ func (r *rig) client(key *identity.Key, urls string) *client.Client {
 // fund issues 1000 units to a key, and returns its client.
 func (r *rig) fund(key *identity.Key) *client.Client {
 	to := key.Address()
-	_, err := r.admin.IssueUnits(r.t.Context(),
+	_, err := admin.New(r.admin).IssueUnits(r.t.Context(),
 		&cerberusv1.IssueUnitsRequest{To: to[:], Amount: "1000"})
 	must(r.t, err)
 	return r.client(key, r.urls)
@@ -244,12 +246,12 @@ func (r *rig) dial(key *identity.Key, urls string) *pool {
 	c := r.client(key, urls)
 	status, err := c.Connect(r.t.Context(), false)
 	must(r.t, err)
-	return &pool{r, c.WorkerService(), key, hosttest.Key(r.t), status.GetClusterId()}
+	return &pool{r, admin.New(c).WorkerService(), key, hosttest.Key(r.t), status.GetClusterId()}
 }
 
 func (r *rig) admit() *pool {
 	p := r.dial(hosttest.Key(r.t), r.urls)
-	must(r.t, r.admin.SetPool(r.t.Context(), p.key.Address(), client.PoolTerms{
+	must(r.t, admin.New(r.admin).SetPool(r.t.Context(), p.key.Address(), admin.PoolTerms{
 		Account: p.account.Address(), Miner: true, Validator: true,
 	}))
 	return p
@@ -258,14 +260,14 @@ func (r *rig) admit() *pool {
 // bond returns a new account's pool with both roles.
 func (r *rig) bond(brain abi.BrainID, units string) *pool {
 	p := r.dial(hosttest.Key(r.t), r.urls)
-	must(r.t, r.fund(p.account).SetPool(r.t.Context(), p.key.Address(), client.PoolTerms{
+	must(r.t, admin.New(r.fund(p.account)).SetPool(r.t.Context(), p.key.Address(), admin.PoolTerms{
 		Miner: true, Validator: true, Brain: brain, Bond: units, Key: p.key,
 	}))
 	return p
 }
 
 func (p *pool) record() *cerberusv1.Pool {
-	resp, err := p.admin.Pools(p.t.Context(), 0, p.key.Address())
+	resp, err := admin.New(p.admin).Pools(p.t.Context(), 0, p.key.Address())
 	must(p.t, err)
 	return resp.GetPools()[0]
 }

@@ -24,6 +24,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/pooltest"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
 	"github.com/cerberus-host/cerberus/host"
@@ -80,7 +81,7 @@ func TestBondedMiner(t *testing.T) {
 		p.want("0.8", "0")
 		w.stop()
 		account := r.client(p.account, r.urls)
-		must(t, account.SetPool(t.Context(), p.key.Address(), client.PoolTerms{}))
+		must(t, admin.New(account).SetPool(t.Context(), p.key.Address(), admin.PoolTerms{}))
 		r.wantFree(account, "1000") // the pay is held for a day
 	}
 	r.wantFree(r.user, "998")
@@ -241,7 +242,7 @@ func TestRefusedPools(t *testing.T) {
 	wantRefusal(t, receive(t, p.start().done), api.PermissionDenied, "cerberus pool add")
 
 	join := func(brain abi.BrainID, bond string) error {
-		return r.user.SetPool(ctx, p.key.Address(), client.PoolTerms{
+		return admin.New(r.user).SetPool(ctx, p.key.Address(), admin.PoolTerms{
 			Miner: true, Brain: brain, Bond: bond, Key: p.key,
 		})
 	}
@@ -251,7 +252,7 @@ func TestRefusedPools(t *testing.T) {
 
 	must(t, join(proved, "10"))
 	wantRefusal(t, receive(t, p.start(validator).done), api.PermissionDenied, "lacks")
-	must(t, r.admin.SetBrainMembers(ctx,
+	must(t, admin.New(r.admin).SetBrainMembers(ctx,
 		&cerberusv1.SetBrainMembersRequest{Brain: uint32(proved), Close: true}))
 	p.start().await("cerberus brain members")
 }

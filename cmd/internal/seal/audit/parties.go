@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 )
 
 // CheckAuthor refuses another author's certificate, which the requester could have forged alone.
@@ -19,7 +20,7 @@ func CheckAuthor(c *client.Certificate, author abi.Address) error {
 // CheckRequester decides whether an author may answer a request for a certificate, since a
 // dishonest one can test a guess about the model. The request must come from expected or, if that
 // is zero, from a customer or from the author.
-func CheckRequester(job client.ProofJob, author, expected abi.Address) error {
+func CheckRequester(job publish.ProofJob, author, expected abi.Address) error {
 	switch {
 	case !expected.IsZero() && job.Requester != expected:
 		return fmt.Errorf("%w: the request is from %s, not %s",

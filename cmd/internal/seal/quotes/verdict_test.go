@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
@@ -72,7 +73,8 @@ func (c *court) certify(
 	request, _, err := m.Challenge(t.Context(), s, requests)
 	must(0, err)
 
-	file := must(author.Prove(t.Context(), request, client.ProveOptions{Module: module, Model: model}))
+	file := must(publish.New(author).Prove(t.Context(), request,
+		publish.ProveOptions{Module: module, Model: model}))
 	return must(c.auditor.VerifyCertificate(t.Context(), file, c.buyer.Address()))
 }
 
@@ -217,7 +219,7 @@ func (c *court) checkEveryOutput(t *testing.T) {
 	t.Cleanup(impostor.Close)
 
 	author := newClient(t, client.Config{Node: node.URL, Identity: key, Transport: impostor})
-	must(author.PublishSealedBrain(ctx, module, model, client.SealTerms{}))
+	must(publish.New(author).PublishSealedBrain(ctx, module, model, publish.SealTerms{}))
 	b := must(author.Open(ctx, "risk", client.OpenOptions{Garbled: client.GarbledAlways}))
 
 	request := []byte(`{"features":{"radius":16.41,"texture":29.66,"concavity":0.511}}`)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/offer"
@@ -40,7 +41,7 @@ type OfferRequest struct {
 }
 
 // check refuses, before anything is sold, a sale whose offer could not be written.
-func (r *OfferRequest) check(ctx context.Context, c *client.Client, sale client.Sale) error {
+func (r *OfferRequest) check(ctx context.Context, c *client.Client, sale publish.Sale) error {
 	status, err := c.Connect(ctx, false)
 	if err != nil {
 		return err
@@ -87,7 +88,7 @@ func (r *OfferRequest) checkFile(o *offer.Offer) error {
 // argument returns the offer's name on the command line of a client that has it in its directory.
 func (r *OfferRequest) argument() string { return "./" + filepath.Base(r.File) }
 
-func (r *OfferRequest) offerOf(s *client.Seal, sale client.Sale) *offer.Offer {
+func (r *OfferRequest) offerOf(s *client.Seal, sale publish.Sale) *offer.Offer {
 	price, _ := typed.ParseAmount(cmp.Or(s.Price, "0")) // The client has checked it.
 	return &offer.Offer{
 		Cluster: r.cluster, Nodes: r.urls(s), Author: s.Author, Name: s.Name, Module: s.Subject,

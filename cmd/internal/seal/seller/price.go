@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -21,7 +22,7 @@ func AuthorPart(
 		return "", 0
 	}
 
-	network, err := c.Network(ctx)
+	network, err := admin.New(c).Network(ctx)
 	if err != nil {
 		return "", 0
 	}

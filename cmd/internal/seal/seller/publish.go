@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -137,17 +138,17 @@ func ReadBrain(file, modelFile string) (module, model []byte, _ error) {
 
 // Published is the result of [Publication.Publish].
 type Published struct {
-	Status *client.SealStatus
+	Status *publish.SealStatus
 	// Replaced is nil unless the seal had another model.
 	Replaced *Replacement
 }
 
 // Publish seals the list or Brain to its members.
 func (p *Publication) Publish(
-	ctx context.Context, c *client.Client, terms client.SealTerms,
+	ctx context.Context, c *client.Client, terms publish.SealTerms,
 ) (done Published, err error) {
 	if p.key != nil {
-		done.Status, err = c.PublishList(ctx, p.file, p.listBytes, p.key.Bytes(), terms)
+		done.Status, err = publish.New(c).PublishList(ctx, p.file, p.listBytes, p.key.Bytes(), terms)
 		return done, err
 	}
 
@@ -156,7 +157,7 @@ func (p *Publication) Publish(
 		return done, err
 	}
 
-	done.Status, err = c.PublishSealedBrain(ctx, p.module, p.model, terms)
+	done.Status, err = publish.New(c).PublishSealedBrain(ctx, p.module, p.model, terms)
 	if err == nil && done.Replaced != nil && done.Replaced.Withdrawal != nil {
 		done.Replaced.Withdrawal.File = archivedFile(c, done.Replaced.module)
 	}
@@ -199,7 +200,7 @@ func (p *Publication) prepareReplacement(
 	if replaced == nil {
 		return nil, usage.Errorf("%s has no other model to keep: leave out --keep-previous", name)
 	}
-	if err := c.KeepSeal(ctx, name, p.keepAs); err != nil {
+	if err := publish.New(c).KeepSeal(ctx, name, p.keepAs); err != nil {
 		return nil, fmt.Errorf("--keep-previous: %w", err)
 	}
 	return replaced, nil

@@ -7,6 +7,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
@@ -23,16 +25,16 @@ type Reconciliation struct {
 // Reconcile gathers the members' counts and the receipts for all versions of a seal. The user must
 // be its author and an admin.
 func Reconcile(ctx context.Context, c *client.Client, name string) (*Reconciliation, error) {
-	s, err := c.SealStatus(ctx, name)
+	s, err := publish.New(c).SealStatus(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 
-	roles, admin, err := AdminRoles(ctx, c)
+	roles, isAdmin, err := AdminRoles(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	if !admin || s.Author != c.Address() {
+	if !isAdmin || s.Author != c.Address() {
 		return nil, fmt.Errorf("%w: only its author can reconcile %s, and only as an admin; check --home",
 			client.ErrRefused, s.Name)
 	}
@@ -43,7 +45,7 @@ func Reconcile(ctx context.Context, c *client.Client, name string) (*Reconciliat
 		return nil, err
 	}
 
-	buyers, err := books.Buyers(ctx, c.BookedReceipts)
+	buyers, err := books.Buyers(ctx, admin.New(c).BookedReceipts)
 	if err != nil {
 		return nil, err
 	}
@@ -75,14 +77,14 @@ func Reconcile(ctx context.Context, c *client.Client, name string) (*Reconciliat
 func addReports(
 	ctx context.Context, c *client.Client, books *billing.Reconciliation, s *client.Seal,
 ) (covered []string, _ error) {
-	kept, err := c.KeptSeals(ctx, s.Name)
+	kept, err := publish.New(c).KeptSeals(ctx, s.Name)
 	if err != nil {
 		return nil, err
 	}
 
 	add := func(s *client.Seal, quotas bool) {
 		covered = append(covered, s.Name)
-		for _, report := range c.SealUsage(ctx, s) {
+		for _, report := range publish.New(c).SealUsage(ctx, s) {
 			report.Quotas = grantedQuotas(report.Quotas, report.Totals)
 			books.Add(s, report, quotas)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 )
 
 // renewalInterval is how often a vendor's node looks for seals to renew.
@@ -36,9 +37,9 @@ func renewSeals(ctx context.Context, c *client.Client, log *slog.Logger) error {
 	ctx, cancel := context.WithTimeout(ctx, renewalInterval)
 	defer cancel()
 
-	due, failed := c.DueSeals(ctx)
+	due, failed := publish.New(c).DueSeals(ctx)
 	for _, s := range due {
-		renewed, err := c.SetSeal(ctx, s.Name, client.SealTerms{})
+		renewed, err := publish.New(c).SetSeal(ctx, s.Name, publish.SealTerms{})
 		if err != nil {
 			failed = errors.Join(failed, fmt.Errorf("%s: %w", s.Name, err))
 			continue

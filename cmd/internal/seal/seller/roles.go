@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -14,7 +15,7 @@ import (
 func AdminRoles(
 	ctx context.Context, c *client.Client,
 ) (*cerberusv1.ListRolesResponse, bool, error) {
-	roles, err := c.Roles(ctx)
+	roles, err := admin.New(c).Roles(ctx)
 	if errors.Is(err, client.ErrRefused) {
 		err = nil
 	}

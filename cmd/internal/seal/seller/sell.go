@@ -8,6 +8,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -15,7 +17,7 @@ import (
 
 // A Sale is a completed sale, with what the vendor has to know or pass on.
 type Sale struct {
-	*client.Sold
+	*publish.Sold
 
 	// Command is what the client runs to ask about a table.
 	Command string
@@ -24,13 +26,13 @@ type Sale struct {
 	// OfferFile is empty unless an offer was written.
 	OfferFile string
 	// Kept has the seal's other versions, including those that the sale has not covered.
-	Kept client.KeptSeals
+	Kept publish.KeptSeals
 }
 
 // Sell gives a client a quota, the units that pay for it, and the client role. Unless request is
 // nil, it also writes an offer.
 func Sell(
-	ctx context.Context, c *client.Client, terms client.Sale, request *OfferRequest,
+	ctx context.Context, c *client.Client, terms publish.Sale, request *OfferRequest,
 ) (*Sale, error) {
 	_, admin, err := AdminRoles(ctx, c)
 	if err != nil {
@@ -48,13 +50,13 @@ func Sell(
 		}
 	}
 
-	sold, err := c.Sell(ctx, terms)
+	sold, err := publish.New(c).Sell(ctx, terms)
 	if err != nil {
 		return nil, err
 	}
 
 	sale := &Sale{Sold: sold}
-	sale.Kept, _ = c.KeptSeals(ctx, sold.Seal) // The sale is complete without them.
+	sale.Kept, _ = publish.New(c).KeptSeals(ctx, sold.Seal) // The sale is complete without them.
 	if request == nil {
 		sale.setCommands(namedArguments(ctx, c, sold.Seals[0].Seal))
 		return sale, nil
@@ -104,7 +106,7 @@ func namedArguments(ctx context.Context, c *client.Client, s *client.Seal) (subj
 
 // memberURLs returns the endpoints of a seal's members, as far as they are known.
 func memberURLs(ctx context.Context, c *client.Client, s *client.Seal) []string {
-	nodes, _ := c.Nodes(ctx) // Without them, the client must name the node itself.
+	nodes, _ := admin.New(c).Nodes(ctx) // Without them, the client must name the node itself.
 
 	var urls []string
 	for _, n := range nodes {

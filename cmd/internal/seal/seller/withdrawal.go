@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 )
 
 // A Withdrawal describes a replaced or removed version that buyers could still have used.
@@ -52,7 +53,7 @@ func Remove(ctx context.Context, c *client.Client, name string) (Removal, error)
 	}
 
 	var err error
-	r.Unconfirmed, err = c.RemoveSeal(ctx, name)
+	r.Unconfirmed, err = publish.New(c).RemoveSeal(ctx, name)
 	if err == nil && r.Withdrawal != nil {
 		r.Withdrawal.File = archivedFile(c, removed.Subject)
 		r.Members = removed.Members
@@ -115,8 +116,8 @@ func accountsWithQuota(ctx context.Context, c *client.Client, s *client.Seal) []
 // They only decide a warning, so a failure must not prevent a publication or a removal.
 func quotasOf(
 	ctx context.Context, c *client.Client, s *client.Seal,
-) (map[abi.Address]uint64, *client.SealStatus) {
-	status, err := c.SealStatus(ctx, s.Name)
+) (map[abi.Address]uint64, *publish.SealStatus) {
+	status, err := publish.New(c).SealStatus(ctx, s.Name)
 	if err != nil || status.Problem != "" || status.Quotas == nil {
 		return nil, nil
 	}
@@ -129,7 +130,7 @@ func quotasOf(
 
 // archivedFile returns the name of a module in the home's archive, or "" if it cannot be found.
 func archivedFile(c *client.Client, module abi.Digest) string {
-	versions, _ := c.ArchivedVersions() // The warning then names no file.
+	versions, _ := publish.New(c).ArchivedVersions() // The warning then names no file.
 	for _, v := range versions {
 		if v.Module == module && v.ModuleBytes > 0 {
 			return v.File()

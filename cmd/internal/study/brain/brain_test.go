@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
@@ -133,9 +134,9 @@ func serve(t *testing.T, r *report.Report) func([]byte) client.Answer {
 	must(t, err)
 	weights, err := os.ReadFile(strings.TrimSuffix(r.ModulePath, ".wasm") + ".model")
 	must(t, err)
-	_, err = c.Register(t.Context(), 1, module, weights)
+	_, err = admin.New(c).Register(t.Context(), 1, module, weights)
 	must(t, err)
-	must(t, c.Activate(t.Context(), 1, r.Module))
+	must(t, admin.New(c).Activate(t.Context(), 1, r.Module))
 	opened, err := c.Open(t.Context(), r.Name, client.OpenOptions{Attest: client.AttestNone})
 	must(t, err)
 	return func(request []byte) client.Answer {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	"github.com/cerberus-host/cerberus/internal/study/signed"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -349,7 +350,7 @@ func (s *Session) collect(
 		return 0, 0, unverified(b.ref(), fmt.Errorf("the balance of your address: %w", err))
 	}
 	if free > 0 {
-		if _, err := s.Client.Act(ctx, &typed.Send{To: to, Amount: free}); err != nil {
+		if _, err := admin.New(s.Client).Act(ctx, &typed.Send{To: to, Amount: free}); err != nil {
 			return 0, 0, fmt.Errorf("collect the pay of study %s: %w", b.ref(), err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/level"
@@ -33,9 +34,9 @@ func startRig(t *testing.T, nodes int) *rig {
 	t.Helper()
 	r := &rig{t: t}
 	home := t.TempDir()
-	admin := r.sessionWith(home, client.Config{Node: "http://127.0.0.1:1"}).Client.Address()
+	operator := r.sessionWith(home, client.Config{Node: "http://127.0.0.1:1"}).Client.Address()
 	r.cluster = hosttest.StartCluster(t, r.now, nodes, func(_ int, o *host.Options) {
-		o.Config.Admins = append(o.Config.Admins, admin)
+		o.Config.Admins = append(o.Config.Admins, operator)
 		o.Heartbeat = 0 // a test kills the leader
 	})
 	r.admin = r.session(home, nil)
@@ -43,12 +44,12 @@ func startRig(t *testing.T, nodes int) *rig {
 		status, err := r.admin.Client.Connect(t.Context(), false)
 		return err == nil && status.GetLevel() >= level.Studies
 	})
-	must(t, r.admin.Client.SetNetwork(t.Context(), &cerberusv1.Terms{
+	must(t, admin.New(r.admin.Client).SetNetwork(t.Context(), &cerberusv1.Terms{
 		PaidOn:     cerberusv1.PaidOn_PAID_ON_RESULT,
 		MinerShare: 60, OwnerShare: 30, FundShare: 10, Transfers: true,
 	}))
-	_, err := r.admin.Client.IssueUnits(t.Context(),
-		&cerberusv1.IssueUnitsRequest{To: admin[:], Amount: "100000", Note: "test"})
+	_, err := admin.New(r.admin.Client).IssueUnits(t.Context(),
+		&cerberusv1.IssueUnitsRequest{To: operator[:], Amount: "100000", Note: "test"})
 	must(t, err)
 	return r
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -33,7 +34,7 @@ func (s *Session) sendOpening(ctx context.Context, o *protocol.Opening) error {
 	}
 	return s.Retry(ctx, func() error {
 		if o.Pay > 0 {
-			network, err := s.Client.Network(ctx)
+			network, err := admin.New(s.Client).Network(ctx)
 			if err != nil {
 				return err
 			}
