@@ -28,6 +28,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/sysinfo"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
@@ -396,7 +397,7 @@ func (c *Client) WaitReady(ctx context.Context) error {
 			reason = strings.TrimPrefix(err.Error(), phases.WaitForNode+": ")
 		}
 		c.event(ctx, Event{Phase: phases.WaitForNode, Detail: reason})
-		if base.Sleep(ctx, readyPause) {
+		if ctxtime.Sleep(ctx, readyPause) == nil {
 			continue
 		}
 		if errors.Is(ctx.Err(), context.Canceled) {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // effort measures the CPU time of the thread that started it.
@@ -27,5 +27,5 @@ func beginClockWork(now func() time.Time) effort { return clockWork{now, now()} 
 func (clockWork) spent(gas uint64) time.Duration { return time.Duration(gas / 2) }
 
 func (w clockWork) useUp(ctx context.Context, budget time.Duration) {
-	base.Sleep(ctx, budget-w.now().Sub(w.began))
+	_ = ctxtime.Sleep(ctx, budget-w.now().Sub(w.began))
 }

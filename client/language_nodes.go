@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/language/talk"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -122,7 +123,7 @@ func (n *productNode) watchLink(ctx context.Context, cancel context.CancelCauseF
 		if _, err := n.status.Address(ctx, ""); base.SilentPeer(err) {
 			cancel(errStalled)
 		}
-		base.Sleep(ctx, transport.PingInterval)
+		_ = ctxtime.Sleep(ctx, transport.PingInterval)
 	}
 }
 

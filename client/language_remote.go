@@ -11,13 +11,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/language/supply"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 	"github.com/cerberus-host/cerberus/internal/language/talk"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -252,7 +252,7 @@ func (r *remote) attempt(ctx context.Context, matrix int, try func(*productNode)
 			errors.Is(err, ErrVerification) || !r.mayRetry(n):
 			r.dismiss(n, err)
 		default:
-			base.Sleep(ctx, time.Duration(attempts-1)*retry.FirstPause)
+			_ = ctxtime.Sleep(ctx, time.Duration(attempts-1)*retry.FirstPause)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/level"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -75,7 +76,7 @@ func (c *Client) publishHeader(
 		err = base.WrapRPC("publish library", err)
 		var refused *RPCError
 		if errors.As(err, &refused) && refused.Reason == "library_loading" &&
-			base.Sleep(ctx, libraryPause) {
+			ctxtime.Sleep(ctx, libraryPause) == nil {
 			continue
 		}
 		return resp.GetLibrary(), err

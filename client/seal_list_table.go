@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/library"
@@ -205,7 +206,7 @@ func (t *listTable) patiently(ctx context.Context, call func() error) error {
 			return err
 		}
 		t.client.event(ctx, Event{Phase: phases.WaitForNode, Detail: base.Clean(err.Error())})
-		if !base.Sleep(ctx, libraryPause) {
+		if ctxtime.Sleep(ctx, libraryPause) != nil {
 			return err
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -53,7 +53,7 @@ func (m *mover) awaitBookings(ctx context.Context) error {
 		c.event(ctx, Event{Phase: phases.WaitForBooking, Detail: fmt.Sprintf(
 			"%d questions of the old key, until %s at the latest", unbooked,
 			deadline.UTC().Format("15:04 UTC"))})
-		if !base.Sleep(ctx, bookingPause) {
+		if ctxtime.Sleep(ctx, bookingPause) != nil {
 			return ctx.Err()
 		}
 	}

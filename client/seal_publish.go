@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/level"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -322,7 +323,7 @@ func (c *Client) sendSeal(ctx context.Context, req *cerberusv1.PublishSealReques
 		c.event(ctx, Event{Phase: "publish the seal"})
 		resp, err := c.seals.PublishSeal(ctx, req)
 		err = base.WrapRPC("publish seal", err)
-		if base.RefusedFor(err, "library_loading") && base.Sleep(ctx, libraryPause) {
+		if base.RefusedFor(err, "library_loading") && ctxtime.Sleep(ctx, libraryPause) == nil {
 			continue
 		}
 		if err != nil {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -35,7 +35,7 @@ func (c *Client) KeepAvailable(onStoreError func(error)) (stop func()) {
 	go func() {
 		defer close(done)
 		for ctx.Err() == nil {
-			base.Sleep(ctx, c.updateVoters(ctx))
+			_ = ctxtime.Sleep(ctx, c.updateVoters(ctx))
 		}
 	}()
 

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -201,7 +202,8 @@ func studyCall[Req, Resp any](
 	for attempt := 1; ; attempt, pause = attempt+1, min(2*pause, studyPauseMax) {
 		resp, err = call(ctx, req)
 		err = base.WrapRPC(doing, err)
-		if !base.RefusedFor(err, "busy") || attempt == studyAttemptsMax || !base.Sleep(ctx, pause) {
+		if !base.RefusedFor(err, "busy") || attempt == studyAttemptsMax ||
+			ctxtime.Sleep(ctx, pause) != nil {
 			return resp, err
 		}
 	}

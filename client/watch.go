@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -70,7 +71,7 @@ func (c *Client) until(
 		switch {
 		case over(task):
 		case now != nil && !base.Broken(err):
-			base.Sleep(ctx, watchPause)
+			_ = ctxtime.Sleep(ctx, watchPause)
 		default:
 			trouble = base.WrapRPC("watch task", err)
 			c.transport.Leave(at)

@@ -1,22 +1,8 @@
 package base
 
 import (
-	"context"
 	"time"
 )
-
-// Sleep pauses for a duration. It returns false if ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
 
 // A Stopwatch measures consecutive phases.
 type Stopwatch struct {

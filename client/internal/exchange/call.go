@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/members"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -185,7 +186,7 @@ func (c *call) afterPending(
 }
 
 func (c *call) awaitPoll(ctx context.Context, took time.Duration) error {
-	if !base.Sleep(ctx, c.policy.PollInterval-took) {
+	if ctxtime.Sleep(ctx, c.policy.PollInterval-took) != nil {
 		return ctx.Err()
 	}
 	return nil
@@ -273,7 +274,7 @@ func (c *call) afterError(ctx context.Context, err error) error {
 	case (f.payment.state == inDoubt || c.watch != nil) && f.stream.waitsFor(f.round, cause):
 		// Any other member would have to be paid again. A watch decides when that is worthwhile.
 		if base.RefusedFor(cause, base.HoldersAway) {
-			base.Sleep(ctx, min(c.blobPause, c.policy.MemberTimeout))
+			_ = ctxtime.Sleep(ctx, min(c.blobPause, c.policy.MemberTimeout))
 			c.blobPause *= 3
 		}
 		if c.outage.Wait(ctx, cause) {

@@ -23,6 +23,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -323,7 +324,7 @@ func (m *liveMember) sleepUntil(ctx context.Context, at time.Time) error {
 		}
 
 		m.service.mu.Unlock()
-		base.Sleep(ctx, d)
+		_ = ctxtime.Sleep(ctx, d)
 		m.service.mu.Lock()
 	}
 

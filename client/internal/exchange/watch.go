@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -111,7 +112,7 @@ func (w *watch) run(ctx context.Context) error {
 
 // tick waits for one interval, and reports whether the call is still running.
 func (w *watch) tick(ctx context.Context) bool {
-	running := base.Sleep(ctx, watchInterval)
+	running := ctxtime.Sleep(ctx, watchInterval) == nil
 	w.elapsed += watchInterval
 
 	switch {

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -261,7 +262,7 @@ func (r *Roster) markAbsent(p *peer, cause error) {
 
 // awaitReturn probes an absent member until it responds, or no call has needed it for a while.
 func (r *Roster) awaitReturn(p *peer) {
-	for base.Sleep(r.open, probeInterval) {
+	for ctxtime.Sleep(r.open, probeInterval) == nil {
 		r.mu.Lock()
 		if p.absence == nil || r.env.Now().Sub(p.needed) > retry.AvoidTime {
 			p.absence = nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -51,7 +52,7 @@ func (b *Backoff) Wait(ctx context.Context, cause error) bool {
 
 	pause := b.pause
 	b.pause = min(2*pause, b.pauseMax)
-	return base.Sleep(ctx, pause)
+	return ctxtime.Sleep(ctx, pause) == nil
 }
 
 // WaitTurn is Wait after a refusal that other calls have caused, such as a full queue. It returns

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // AttemptsMax is the number of quick attempts at a call.
@@ -88,7 +89,7 @@ func (l *Link) Reconnect(ctx context.Context, err error, attempts int) bool {
 	}
 
 	wasDown := l.Await(ctx, err)
-	return (wasDown || attempts == 1) && base.Sleep(ctx, FirstPause)
+	return (wasDown || attempts == 1) && ctxtime.Sleep(ctx, FirstPause) == nil
 }
 
 // Await waits after the failure of a call to one node until any node answers. It reports whether

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
@@ -93,7 +94,8 @@ func (r retrier) try(
 		case nodes < len(r.via.all()) && (misplaced(err) || lacksSpace(req.Spec(), err)):
 			nodes++
 			r.via.leave(at)
-		case attempts < retry.AttemptsMax && r.retriesQuickly(req.Spec(), err) && base.Sleep(ctx, pause):
+		case attempts < retry.AttemptsMax && r.retriesQuickly(req.Spec(), err) &&
+			ctxtime.Sleep(ctx, pause) == nil:
 			attempts++
 			pause *= 4
 		default:

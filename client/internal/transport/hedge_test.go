@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
@@ -16,7 +17,7 @@ const getStatus = cerberusv1connect.NodeServiceGetStatusProcedure
 // slow is a node that answers after a delay.
 func slow(d time.Duration) node {
 	return func(r *http.Request) (int, error) {
-		if !base.Sleep(r.Context(), d) {
+		if ctxtime.Sleep(r.Context(), d) != nil {
 			return 0, r.Context().Err()
 		}
 		return http.StatusOK, nil

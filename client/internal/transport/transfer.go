@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -37,7 +38,7 @@ func (c *Cluster) Upload(
 
 		// With a timeout, each call has already been repeated for that long.
 		again := base.Broken(err) && c.Link.Timeout <= 0 || endedElsewhere(err)
-		if !again || attempt == retry.AttemptsMax || !base.Sleep(ctx, pause) {
+		if !again || attempt == retry.AttemptsMax || ctxtime.Sleep(ctx, pause) != nil {
 			return sent, err
 		}
 

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
@@ -72,7 +72,7 @@ func (w *watchdog) roundTrip(next http.RoundTripper, r *http.Request) (*http.Res
 	ctx, cancel := context.WithCancelCause(r.Context())
 	node := &url.URL{Scheme: r.URL.Scheme, Host: r.URL.Host}
 	go func() {
-		for base.Sleep(ctx, watchStep) {
+		for ctxtime.Sleep(ctx, watchStep) == nil {
 			if w.isFrozen(ctx, node, next) {
 				w.verdicts.Store(node.Host, w.now())
 				cancel(errFrozen())
@@ -105,7 +105,7 @@ func (w *watchdog) isFrozen(ctx context.Context, node *url.URL, via http.RoundTr
 		defer cancel()
 		responds(ctx, node, via)
 	}()
-	if !base.Sleep(ctx, watchStep) {
+	if ctxtime.Sleep(ctx, watchStep) != nil {
 		return false
 	}
 
@@ -123,7 +123,7 @@ func (w *watchdog) isFrozen(ctx context.Context, node *url.URL, via http.RoundTr
 
 	select {
 	case latency := <-latencies:
-		return base.Sleep(ctx, latency+watchStep)
+		return ctxtime.Sleep(ctx, latency+watchStep) == nil
 	case <-ctx.Done():
 		return false
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -71,7 +73,7 @@ func (c *Cache) Watch(ctx context.Context) {
 		if c.config.Shared != nil {
 			c.check(ctx)
 		}
-		if !sleep(ctx, checkInterval) {
+		if retry.Sleep(ctx, checkInterval) != nil {
 			return
 		}
 	}
@@ -79,7 +81,7 @@ func (c *Cache) Watch(ctx context.Context) {
 
 func (c *Cache) check(ctx context.Context) {
 	var err error
-	_ = retry(ctx, storeTimeout, func(ctx context.Context) error {
+	_ = repeat(ctx, storeTimeout, func(ctx context.Context) error {
 		err = c.config.Shared.Check(ctx)
 		if isUnsuitable(err) {
 			return nil

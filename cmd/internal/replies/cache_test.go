@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // A fault decides the fate of a command, which takes effect if run is called.
@@ -223,7 +225,7 @@ func TestOutageCostsNoPayment(t *testing.T) {
 						a.wantRows(0, 0)
 					}
 
-					sleep(t.Context(), outage)
+					_ = retry.Sleep(t.Context(), outage)
 					a.want("a", "k", "a")
 					b.want("a", "k", "b")
 					a.wantRows(1, 0)
@@ -252,7 +254,7 @@ func TestRandomFaults(t *testing.T) {
 				time.AfterFunc(upTo(time.Minute), r.heal)
 				time.AfterFunc(time.Minute, r.heal)
 				time.AfterFunc(upTo(time.Minute), func() {
-					got, _ := r.call("k", string(answers), func() { sleep(t.Context(), work) })
+					got, _ := r.call("k", string(answers), func() { _ = retry.Sleep(t.Context(), work) })
 					for row, result := range got {
 						if result == '-' {
 							continue
@@ -263,7 +265,7 @@ func TestRandomFaults(t *testing.T) {
 					}
 				})
 			}
-			sleep(t.Context(), 10*time.Minute)
+			_ = retry.Sleep(t.Context(), 10*time.Minute)
 
 			_, err := a.call("k", "zzz")
 			unreported := int64(-3)
@@ -325,7 +327,7 @@ func TestLimitsPrecedePayment(t *testing.T) {
 			b.want(want, fmt.Sprint(i), "a")
 		}
 		for range 2 {
-			sleep(t.Context(), Life/2)
+			_ = retry.Sleep(t.Context(), Life/2)
 			b.want("a", "0", "b")
 		}
 		b.want("b", "2", "b")

@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // A Request describes a call with an idempotency key.
@@ -196,7 +198,7 @@ func (k *call) persist(c *claim, results [][]byte) error {
 	defer cancel()
 	for {
 		err := c.commit(ctx, Life, results)
-		if !isOutage(err) || !sleep(ctx, checkInterval) {
+		if !isOutage(err) || retry.Sleep(ctx, checkInterval) != nil {
 			return err
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -129,11 +131,11 @@ func (c *claim) swap(ctx context.Context, old []byte, e *entry) error {
 // interrupts no command, since that would leave a claim behind.
 func (c *claim) acquire(ctx context.Context) error {
 	for pause := pauseMin; ; pause = min(2*pause, pauseMax) {
-		err := retry(context.WithoutCancel(ctx), storeTimeout, c.tryAcquire)
+		err := repeat(context.WithoutCancel(ctx), storeTimeout, c.tryAcquire)
 		if !errors.Is(err, errClaimed) {
 			return err
 		}
-		if !sleep(ctx, pause) {
+		if retry.Sleep(ctx, pause) != nil {
 			return ctx.Err()
 		}
 	}
@@ -180,15 +182,15 @@ func (c *claim) reportExpired() {
 // renew keeps the lease running until ctx ends. It does so even if the claim has been replaced,
 // because its results are still worth waiting for.
 func (c *claim) renew(ctx context.Context, name Name) {
-	for sleep(ctx, renewInterval) {
+	for retry.Sleep(ctx, renewInterval) == nil {
 		// After a failure, the next round tries again.
-		_ = retry(ctx, leaseTime, func(ctx context.Context) error { return c.store.Renew(ctx, name) })
+		_ = repeat(ctx, leaseTime, func(ctx context.Context) error { return c.store.Renew(ctx, name) })
 	}
 }
 
 // commit gives results to the rows that are still open, and ends the claim.
 func (c *claim) commit(ctx context.Context, timeout time.Duration, results [][]byte) error {
-	return retry(ctx, timeout, func(ctx context.Context) error { return c.tryCommit(ctx, results) })
+	return repeat(ctx, timeout, func(ctx context.Context) error { return c.tryCommit(ctx, results) })
 }
 
 func (c *claim) tryCommit(ctx context.Context, results [][]byte) error {
@@ -244,9 +246,9 @@ func (c *claim) discard(results [][]byte) {
 	}
 }
 
-// retry repeats an attempt while the store is unavailable. Its pauses grow slowly, because after a
+// repeat tries again while the store is unavailable. Its pauses grow slowly, because after a
 // restart of the store each pooled connection fails once.
-func retry(ctx context.Context, timeout time.Duration, attempt func(context.Context) error) error {
+func repeat(ctx context.Context, timeout time.Duration, attempt func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
@@ -254,18 +256,8 @@ func retry(ctx context.Context, timeout time.Duration, attempt func(context.Cont
 		bounded, cancel := context.WithTimeout(ctx, attemptTimeout)
 		err := attempt(bounded)
 		cancel()
-		if !errors.Is(err, ErrUnavailable) || !sleep(ctx, pause) {
+		if !errors.Is(err, ErrUnavailable) || retry.Sleep(ctx, pause) != nil {
 			return err
 		}
-	}
-}
-
-// sleep reports whether d has passed before the end of ctx.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 func must[T any](v T, err error) T {
@@ -176,7 +177,7 @@ func TestCheckFindsOtherShards(t *testing.T) {
 	a := newReplica(t, dial(t, own.URL, ""))
 	awaitCheck := func(want error) {
 		t.Helper()
-		for end := time.Now().Add(time.Minute); ; sleep(ctx, 20*time.Millisecond) {
+		for end := time.Now().Add(time.Minute); ; _ = retry.Sleep(ctx, 20*time.Millisecond) {
 			err := a.Check(ctx)
 			if errors.Is(err, want) {
 				return

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -109,7 +110,7 @@ var errBehind = errors.New("the new node has not caught up")
 
 // change repeats a change of the members on whichever node leads, until it is made.
 func (r *run) change(alter func(context.Context, *raftstore.Members) error) bool {
-	for pause(r.ctx, changePause) {
+	for retry.Sleep(r.ctx, changePause) == nil {
 		l := r.leader()
 		if l == nil {
 			continue

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -71,7 +72,7 @@ func ask[B state.Body](ctx context.Context, r *run, via *life, signer abi.Addres
 				return state.Response{}, false
 			}
 		}
-		if !pause(ctx, r.rand.Between(20*time.Millisecond, 200*time.Millisecond)) {
+		if retry.Sleep(ctx, r.rand.Between(20*time.Millisecond, 200*time.Millisecond)) != nil {
 			return state.Response{}, false
 		}
 	}

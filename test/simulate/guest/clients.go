@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -54,7 +55,7 @@ func (r *run) policy(quota uint64) *raftlogv1.Policy {
 
 // useRegisters reads and writes registers until there is to be no new work.
 func (r *run) useRegisters() {
-	for pause(r.busy, r.rand.Between(50*time.Millisecond, 900*time.Millisecond)) {
+	for retry.Sleep(r.busy, r.rand.Between(50*time.Millisecond, 900*time.Millisecond)) == nil {
 		switch n := r.rand.IntN(10); {
 		case n < 6:
 			r.readRegisters()
@@ -101,7 +102,7 @@ func (r *run) readRegisters() {
 // raiseLevel raises the level of the cluster at some moment while there are faults, or at once for
 // pools.
 func (r *run) raiseLevel() {
-	if !r.plan.hasPools() && !pause(r.storm, r.rand.Between(0, r.plan.length-calm)) {
+	if !r.plan.hasPools() && retry.Sleep(r.storm, r.rand.Between(0, r.plan.length-calm)) != nil {
 		return
 	}
 	resp, ok := ask(r.ctx, r, nil, admin, &raftlogv1.RaiseLevel{Level: state.Level})
@@ -129,7 +130,7 @@ func (r *run) submitTasks(client int) {
 		if r.rand.Chance(400) { // several at once, so that their proofs are made together
 			rest = time.Millisecond
 		}
-		if !pause(r.busy, rest) {
+		if retry.Sleep(r.busy, rest) != nil {
 			return
 		}
 		task := taskID(client, i)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/sim"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -116,7 +117,7 @@ func (j *judge) elected(who, term string) {
 func (j *judge) repeat(cmd *raftlogv1.Command, first state.Response) {
 	j.run.count("command repeated")
 	j.run.work.Go(func() {
-		for pause(j.run.ctx, j.run.rand.Between(0, time.Second)) {
+		for retry.Sleep(j.run.ctx, j.run.rand.Between(0, time.Second)) == nil {
 			l := j.run.any()
 			if l == nil {
 				continue
@@ -140,7 +141,7 @@ func (j *judge) repeat(cmd *raftlogv1.Command, first state.Response) {
 
 // audit compares the logs while they grow, and returns when the goroutines of r.work have ended.
 func (r *run) audit() {
-	for pause(r.busy, auditPause) {
+	for retry.Sleep(r.busy, auditPause) == nil {
 		r.judge.look()
 		if l := r.any(); l != nil && r.rand.Chance(digestPerMille) {
 			r.judge.note(l)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/internal/clock"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/sim"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -102,7 +103,7 @@ func (m *member) keep(founders []raftstore.Member) {
 		if m.run.storm.Err() == nil {
 			wait = m.run.rand.Between(restartMin, restartMax)
 		}
-		pause(m.run.ctx, wait)
+		_ = retry.Sleep(m.run.ctx, wait)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/miner/sched"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -44,7 +45,7 @@ func (l *life) work() {
 	go l.follow(s, wake)
 	go l.attest(wake)
 	go func() {
-		for pause(l.ctx, lookPause) {
+		for retry.Sleep(l.ctx, lookPause) == nil {
 			_ = l.expire() // the next look tries again
 		}
 	}()
@@ -155,7 +156,7 @@ type runner struct{ *life }
 
 // Run implements sched.Runner.
 func (r *runner) Run(ctx context.Context, lease sched.Lease) {
-	done := pause(ctx, r.run.rand.Between(20*time.Millisecond, 1500*time.Millisecond))
+	done := retry.Sleep(ctx, r.run.rand.Between(20*time.Millisecond, 1500*time.Millisecond)) == nil
 	// The outcome is recorded also when the attempt was ended from outside.
 	ctx = r.ctx
 	lease.Computed()
@@ -255,7 +256,7 @@ func (l *life) prove(batch []state.Task) {
 	if len(batch) == 0 {
 		return
 	}
-	if pause(l.ctx, l.run.rand.Between(10*time.Millisecond, 1500*time.Millisecond)) {
+	if retry.Sleep(l.ctx, l.run.rand.Between(10*time.Millisecond, 1500*time.Millisecond)) == nil {
 		var all sync.WaitGroup
 		for i := range batch {
 			all.Go(func() { l.record(&batch[i]) })
@@ -336,7 +337,7 @@ func (l *life) giveBack() {
 		for i := range held {
 			l.fail(held[i].ID, uint64(held[i].Current().Fence))
 		}
-		if !pause(l.ctx, lookPause) {
+		if retry.Sleep(l.ctx, lookPause) != nil {
 			return
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -25,7 +26,7 @@ func (r *run) comeToRest() time.Duration {
 			break
 		}
 		r.skipWait()
-		pause(r.ctx, restPause)
+		_ = retry.Sleep(r.ctx, restPause)
 		r.judge.look()
 	}
 	return time.Since(r.story.began) - (r.plan.length - calm)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -25,7 +26,7 @@ type backup struct {
 // backUp makes a backup when the last fault is over and clients still ask.
 func (r *run) backUp() {
 	<-r.storm.Done()
-	for pause(r.busy, restPause) {
+	for retry.Sleep(r.busy, restPause) == nil {
 		l := r.any()
 		if l == nil {
 			continue
@@ -71,7 +72,7 @@ func (r *run) restore() {
 	r.judge.restored.Store(true)
 	var before uint64
 	for done := false; !done; {
-		if !pause(r.ctx, restPause) {
+		if retry.Sleep(r.ctx, restPause) != nil {
 			return
 		}
 		l := r.leader()
@@ -90,7 +91,7 @@ func (r *run) restore() {
 	for r.restless() != "" {
 		r.why = "after a restore: " + r.restless()
 		r.skipWait()
-		if !pause(r.ctx, restPause) {
+		if retry.Sleep(r.ctx, restPause) != nil {
 			return
 		}
 	}

@@ -157,15 +157,3 @@ func (r *run) report(rest time.Duration) Report {
 	r.story.tell(fmt.Sprintf("end %d", r.rand.Uint64()))
 	return out
 }
-
-// pause waits; it returns false if ctx ended first.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -29,7 +30,11 @@ type sealed struct {
 func (r *run) publishSeals() {
 	key, err := seal.GenerateKey()
 	kinds := []seal.Kind{seal.List, seal.Brain}
-	for serial := uint64(1); err == nil && pause(r.busy, r.rand.Between(0, sealPause)); serial++ {
+	for serial := uint64(1); err == nil; serial++ {
+		if retry.Sleep(r.busy, r.rand.Between(0, sealPause)) != nil {
+			break
+		}
+
 		x := sealed{kind: kinds[serial%2], members: r.someNodes(3), holders: r.someNodes(2)}
 		if r.rand.Chance(100) {
 			x.keyless = x.members[0]

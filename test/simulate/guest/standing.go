@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
@@ -15,7 +16,7 @@ import (
 // holdExams records, opens and removes exams, and checks that an acknowledged score is final.
 func (r *run) holdExams() {
 	examiner := r.client(0)
-	for i := 0; pause(r.busy, r.rand.Between(0, 4*time.Second)); i++ {
+	for i := 0; retry.Sleep(r.busy, r.rand.Between(0, 4*time.Second)) == nil; i++ {
 		name := fmt.Sprint("exam ", i)
 		digest := abi.SumDigest([]byte(name))
 		score := &raftlogv1.RecordScore{

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/study/signed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -32,7 +33,7 @@ type study struct {
 
 // runStudies plays one study of people, or studies of sites until there is to be no new work.
 func (r *run) runStudies(people bool) {
-	for i := 0; pause(r.busy, r.rand.Between(0, tradePause)); i++ {
+	for i := 0; retry.Sleep(r.busy, r.rand.Between(0, tradePause)) == nil; i++ {
 		s := &study{run: r}
 		s.Owner, s.Name, s.Pay = r.client(i%taskClients), fmt.Sprint("sites-", i), studyPay
 		s.Aggregators = []abi.Address{r.client(0), r.meet("site").Address, r.meet("clinic").Address}
@@ -154,12 +155,12 @@ func (s *study) poll() {
 	}
 	together(people, s.contribute)
 	s.work.Go(func() {
-		pause(s.ctx, s.rand.Between(0, pollLength+time.Second))
+		_ = retry.Sleep(s.ctx, s.rand.Between(0, pollLength+time.Second))
 		step(s, people[0], "withdrawals from studies", &raftlogv1.Withdraw{
 			Study: s.Study[:], Signature: s.sign(&signed.Withdrawal{Study: s.Study, Contributor: people[0]}),
 		})
 	})
-	pause(s.ctx, pollLength)
+	_ = retry.Sleep(s.ctx, pollLength)
 	together(s.Aggregators, s.check)
 }
 
@@ -198,7 +199,7 @@ func (s *study) finish() {
 		s.work.Go(func() { end(s.Owner, "studies cancelled") })
 	}
 	together(s.Aggregators, func(who abi.Address) {
-		pause(s.ctx, s.rand.Between(0, tradePause/4))
+		_ = retry.Sleep(s.ctx, s.rand.Between(0, tradePause/4))
 		switch s.rand.IntN(8) {
 		case 0:
 			s.count("shares withheld")

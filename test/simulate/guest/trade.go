@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -85,7 +86,7 @@ func priceOf(brain uint32, amount uint64) *raftlogv1.Act {
 // backNodes puts up a bond for every node that has none, also for those that come later.
 func (r *run) backNodes() {
 	issued := map[abi.Address]bool{}
-	for pause(r.ctx, tradePause/2) && r.busy.Err() == nil {
+	for retry.Sleep(r.ctx, tradePause/2) == nil && r.busy.Err() == nil {
 		for _, m := range r.present() {
 			who, missing := m.at.Address, false
 			if l := r.any(); l != nil {
@@ -114,7 +115,7 @@ func (r *run) backNodes() {
 // of it is refused: a client may have too few, or nothing to undo.
 func (r *run) trade(client int) {
 	self, other := r.client(client), r.client((client+1)%taskClients)
-	for pause(r.busy, r.rand.Between(0, tradePause)) {
+	for retry.Sleep(r.busy, r.rand.Between(0, tradePause)) == nil {
 		var act *raftlogv1.Act
 		done, signer := "units sent", self
 		switch r.rand.IntN(9) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/sim"
 )
@@ -76,7 +77,7 @@ func (r *run) trouble() {
 		names = append(names, k.name)
 	}
 	r.story.tell(fmt.Sprintf("trouble: %v", names))
-	for pause(r.storm, r.rand.Between(troublePauseMin, troublePauseMax)) {
+	for retry.Sleep(r.storm, r.rand.Between(troublePauseMin, troublePauseMax)) == nil {
 		k := kinds[r.rand.IntN(len(kinds))]
 		m := r.victim()
 		if m == nil {
@@ -89,7 +90,7 @@ func (r *run) trouble() {
 			continue
 		}
 		r.work.Go(func() {
-			pause(r.storm, r.rand.Between(troubleMin, troubleMax))
+			_ = retry.Sleep(r.storm, r.rand.Between(troubleMin, troubleMax))
 			r.story.tell("trouble over " + k.name + " " + m.machine.Name())
 			end()
 			r.examine()

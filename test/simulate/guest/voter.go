@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -49,7 +50,7 @@ func (l *life) failVoter(a state.Assignment) {
 			unreported = false
 		}
 
-		pause(r.ctx, pollPause)
+		_ = retry.Sleep(r.ctx, pollPause)
 		leader := r.leader()
 		if leader == nil {
 			continue

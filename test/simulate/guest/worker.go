@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/pool"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -31,7 +32,7 @@ func (p *player) dead(a state.Assignment, t *state.Task) bool {
 // dispatch has random voters assign work and relay reports. Their states may be stale.
 func (r *run) dispatch() {
 	var busy sync.Map // the tasks for which a command is being relayed
-	for pause(r.ctx, pollPause) {
+	for retry.Sleep(r.ctx, pollPause) == nil {
 		l := r.any()
 		if l == nil {
 			continue
@@ -92,7 +93,7 @@ func (l *life) nextStep(v *state.View, t *state.Task) func(context.Context) {
 
 // runWorker computes and reports. As in the product, a refused report ends the assignment.
 func (l *life) runWorker(ctx context.Context, p *player, a state.Assignment, t *state.Task) {
-	if !pause(ctx, l.run.rand.Between(0, 700*time.Millisecond)) {
+	if retry.Sleep(ctx, l.run.rand.Between(0, 700*time.Millisecond)) != nil {
 		return
 	}
 	switch resp, err := l.relay(ctx, p, a, t); {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
 )
 
@@ -298,7 +299,7 @@ func (grpcHealth) Watch(
 ) (stop func(), _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
-		for sleep(ctx, time.Second) {
+		for retry.Sleep(ctx, time.Second) == nil {
 			onChange()
 		}
 	}()

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -23,8 +24,9 @@ const grpcHealthPath = "/grpc.health.v1.Health/Check"
 // wantProbe waits until a probe without the key gives "ok" or the code of a reason.
 func (r *rig) wantProbe(path, code string) {
 	r.t.Helper()
-	for end := time.Now().Add(hosttest.Patience); ; sleep(r.t.Context(), 20*time.Millisecond) {
-		req := must(http.NewRequestWithContext(r.t.Context(), http.MethodGet, r.monitorURL+path, nil))
+	ctx := r.t.Context()
+	for end := time.Now().Add(hosttest.Patience); ; _ = retry.Sleep(ctx, 20*time.Millisecond) {
+		req := must(http.NewRequestWithContext(ctx, http.MethodGet, r.monitorURL+path, nil))
 		resp, err := r.transport.RoundTrip(req)
 		must(0, err)
 		text := string(must(io.ReadAll(resp.Body)))

@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // A balancer is nginx with the configuration of the guide to replicas.
@@ -72,7 +73,7 @@ func startBalancer(t *testing.T, web *httptest.Server, first, second *rig) balan
 		defer cancel()
 		for {
 			conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
-			if err == nil || !sleep(ctx, 10*time.Millisecond) {
+			if err == nil || retry.Sleep(ctx, 10*time.Millisecond) != nil {
 				return conn, err
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
@@ -136,7 +137,7 @@ func (r *rig) awaitMetric(line string) {
 	defer cancel()
 
 	for !strings.Contains(r.want(200, "", "/metrics", ""), "cerberus_serve_"+line+"\n") {
-		if !sleep(ctx, time.Millisecond) {
+		if retry.Sleep(ctx, time.Millisecond) != nil {
 			r.t.Errorf("the metrics lack %s", line)
 			return
 		}

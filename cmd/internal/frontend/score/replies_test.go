@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
@@ -209,7 +210,7 @@ func TestDeadline(t *testing.T) {
 	go func() {
 		for r.work().Err() == nil && r.rows.TryAcquire(1) {
 			r.rows.Release(1)
-			sleep(t.Context(), time.Millisecond)
+			_ = retry.Sleep(t.Context(), time.Millisecond)
 		}
 		thaw()
 	}()

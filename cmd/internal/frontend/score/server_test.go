@@ -26,6 +26,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
@@ -155,7 +156,7 @@ func (r *rig) serve(o gateway.Options, changes ...func(*Config)) {
 // RoundTrip adds the key to the calls of tests, and watches those to the node.
 func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 	for r.frozen.Load() {
-		if !sleep(req.Context(), 10*time.Millisecond) {
+		if retry.Sleep(req.Context(), 10*time.Millisecond) != nil {
 			return nil, req.Context().Err()
 		}
 	}

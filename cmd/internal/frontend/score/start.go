@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -78,7 +79,7 @@ func (s *Server) start(ctx context.Context) error {
 		}
 
 		s.reportObstacle(err)
-		if !sleep(ctx, pause) {
+		if retry.Sleep(ctx, pause) != nil {
 			return ctx.Err()
 		}
 	}
@@ -163,14 +164,4 @@ func (s *Server) afterStart(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
-}
-
-// sleep reports whether d has passed before the end of ctx.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

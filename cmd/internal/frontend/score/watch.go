@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -63,7 +64,7 @@ func isOutage(err error) bool {
 
 // maintain renews a model's keys until ctx ends.
 func (s *Server) maintain(ctx context.Context, m *model) {
-	for pause := time.Second; sleep(ctx, pause); {
+	for pause := time.Second; retry.Sleep(ctx, pause) == nil; {
 		pause = time.Second
 		if err := s.config.Gateway.Prepare(ctx, m.ref); err != nil && ctx.Err() == nil {
 			s.logFailure(m, "preparing keys failed", err)
@@ -157,7 +158,7 @@ func (s *Server) checkNodes(ctx context.Context, m *model) {
 
 // watchPayment checks a model's price and payer until ctx ends.
 func (s *Server) watchPayment(ctx context.Context, m *model) {
-	for sleep(ctx, checkInterval) {
+	for retry.Sleep(ctx, checkInterval) == nil {
 		s.checkPayment(ctx, m)
 		s.noteReadiness()
 	}
