@@ -3,6 +3,8 @@ package extract
 import (
 	"strings"
 
+	"github.com/tdewolff/parse/v2"
+	"github.com/tdewolff/parse/v2/css"
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
 
@@ -129,53 +131,36 @@ func isScreenStyle(z *html.Tokenizer) bool {
 }
 
 // read adds the rules at the top level of CSS. It skips nested blocks, such as those of @media.
-func (s *styleSheet) read(css string) {
+func (s *styleSheet) read(source string) {
+	// XHTML wraps its styles in CDATA, which is not CSS.
+	source = strings.ReplaceAll(source, "<![CDATA[", "")
+	source = strings.ReplaceAll(source, "]]>", "")
+
+	// The library's parser would keep all tokens of a rule in memory.
+	lexer := css.NewLexer(parse.NewInputString(source))
 	var selectors string
 	var text []byte
-	for i, depth := 0, 0; i < len(css) && len(s.styles) <= selectorsMax; i++ {
-		switch n := ignoredCSS(css[i:]); {
-		case n > 0:
-			i += n - 1
-		case css[i] == '{':
+	for depth := 0; len(s.styles) <= selectorsMax; {
+		switch kind, token := lexer.Next(); {
+		case kind == css.ErrorToken:
+			return
+		case kind == css.CommentToken, kind == css.CDOToken, kind == css.CDCToken:
+		case kind == css.StringToken, kind == css.BadStringToken, kind == css.URLToken:
+		case kind == css.LeftBraceToken:
 			if depth++; depth == 1 {
 				selectors, text = string(text), text[:0]
 			}
-		case css[i] == '}' && depth > 1:
+		case kind == css.RightBraceToken && depth > 1:
 			depth, text = depth-1, append(text, ';')
-		case css[i] == '}' && depth == 1:
+		case kind == css.RightBraceToken && depth == 1:
 			s.add(selectors, parseStyle(string(text)))
 			depth, text = 0, text[:0]
-		case depth == 0 && (css[i] == ';' || css[i] == '}'):
+		case depth == 0 && (kind == css.SemicolonToken || kind == css.RightBraceToken):
 			text = text[:0]
 		case depth <= 1:
-			text = append(text, css[i])
+			text = append(text, token...)
 		}
 	}
-}
-
-// ignoredCSS returns the length of the comment, string or wrapper at the start of css, or 0.
-func ignoredCSS(css string) int {
-	for _, wrapper := range []string{"<!--", "-->", "<![CDATA[", "]]>"} {
-		if strings.HasPrefix(css, wrapper) {
-			return len(wrapper)
-		}
-	}
-	if rest, ok := strings.CutPrefix(css, "/*"); ok {
-		_, rest, _ = strings.Cut(rest, "*/")
-		return len(css) - len(rest)
-	}
-	if css[0] != '"' && css[0] != '\'' {
-		return 0
-	}
-	for i := 1; i < len(css); i++ {
-		switch css[i] {
-		case '\\':
-			i++
-		case css[0], '\n':
-			return i + 1
-		}
-	}
-	return len(css)
 }
 
 // add remembers a rule for those of its selectors that are simple.

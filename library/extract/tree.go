@@ -91,14 +91,14 @@ func (t *tree) start(z *html.Tokenizer, selfClosing bool) {
 	name, hasAttributes := z.TagName()
 	n := &node{name: string(name), tag: atom.Lookup(name), number: 1, rowSpan: 1}
 	n.traits = traitsOfTag(n.tag)
-	css := t.sheet.styles[selector{tag: n.name}]
+	declared := t.sheet.styles[selector{tag: n.name}]
 	for more := hasAttributes; more; {
 		var key, value []byte
 		key, value, more = z.TagAttr()
 		n.readAttribute(string(key), string(value))
-		css = css.with(t.sheet.ofAttribute(n.name, string(key), string(value)))
+		declared = declared.with(t.sheet.ofAttribute(n.name, string(key), string(value)))
 	}
-	css.apply(n)
+	declared.apply(n)
 	t.closeImplied(n)
 	t.closeTo(depthMax)
 	t.top().children = append(t.top().children, n)
