@@ -4,7 +4,8 @@
 // [Text] decodes Unicode text files. It normalises them, so that the same text yields the
 // same string with or without a byte order mark, in UTF-8 or UTF-16, with Windows or Unix line
 // endings, and with composed or decomposed accents. Input that is not text is rejected with the
-// cause and a fix. [Decode] also reads legacy encodings, and returns which one it used.
+// cause and a fix. [Decode] also reads legacy encodings, and returns which one it used. It is the
+// only detector of encodings in the product. [DecodeLines] applies it to a stream, line by line.
 //
 // [ReadTable] parses comma-, semicolon- or tab-separated text into a [Table], and [ReadObjects]
 // does so for JSON rows. [Open] recognises these formats and xlsx workbooks by their content. Each

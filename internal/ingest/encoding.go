@@ -97,12 +97,7 @@ func decodeAs(raw []byte, name string) string {
 }
 
 func hasMark(raw []byte) bool {
-	for _, m := range []string{mark, "\xff\xfe", "\xfe\xff", "\x00\x00\xfe\xff"} {
-		if bytes.HasPrefix(raw, []byte(m)) {
-			return true
-		}
-	}
-	return false
+	return bytes.HasPrefix(raw, []byte(mark)) || markedWide(raw) != nil
 }
 
 // isISO2022 reports whether raw is ASCII with the escape sequence that switches to kanji.

@@ -9,8 +9,6 @@ import (
 	"strings"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 // OpenIndependent reads delimited text or a workbook so that no row affects how another is read.
@@ -89,12 +87,12 @@ type lineReader struct {
 func newLineReader(in io.Reader, head []byte, encodingName string) *lineReader {
 	l := new(lineReader)
 	named := encodingOf(encodingName)
-	switch {
+	switch marked := markedWide(head); {
 	case bytes.HasPrefix(head, []byte(mark)):
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
-		in = transform.NewReader(in, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder())
-	case named == encodingOf("utf-16le"), named == encodingOf("utf-16be"):
-		in = transform.NewReader(in, named.NewDecoder())
+	case marked != nil:
+		in = marked.NewDecoder().Reader(in)
+	case isUTF16(encodingName):
+		in = named.NewDecoder().Reader(in)
 	case encodingName != "":
 		l.encoding = named
 	}

@@ -3,15 +3,11 @@ package ingest
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"io"
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 // pieceBytes is how much of a large file is decoded at once. It bounds a row.
@@ -51,27 +47,20 @@ func newPieces(from *bufio.Reader, size int, name string, legacy *string) (*piec
 	}
 	p := &pieces{from: from, size: size, name: name, legacy: legacy}
 	head, _ := from.Peek(sampleBytes) // an error recurs when the bytes are read
-	order, wide := unicode.LittleEndian, ""
-	switch {
-	case bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(head, []byte("\x00\x00")):
+	if bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(head, []byte("\x00\x00")) {
 		p.size = max(size, TableBytesMax) // UTF-32 is decoded as a whole
 		return p, nil
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
-	case bytes.IndexByte(head, 0) >= 0 && kindOf(head) == "":
-		wide = cmp.Or(name, detectUTF16(head[:len(head)&^1]))
-		switch encodingOf(wide) {
-		case encodingOf("utf-16be"):
-			order = unicode.BigEndian
-		case encodingOf("utf-16le"):
-		default:
-			return p, nil
-		}
-	default:
-		return p, nil
 	}
-	p.from = transform.NewReader(from, unicode.UTF16(order, unicode.UseBOM).NewDecoder())
-	p.utf16, *legacy = true, wide
+	p.decodeWide(head)
 	return p, nil
+}
+
+// decodeWide makes p.from yield UTF-8 if the file that begins with head is in UTF-16.
+func (p *pieces) decodeWide(head []byte) {
+	if e, legacy := wideOf(head, p.name); e != nil {
+		p.from = e.NewDecoder().Reader(p.from)
+		p.utf16, *p.legacy = true, legacy
+	}
 }
 
 // extend appends pieces to text until it has the length or the file ends.

@@ -3,9 +3,7 @@ package ingest
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
@@ -40,27 +38,15 @@ func unixLines(text string) string {
 
 // decode turns the bytes of a file into UTF-8.
 func decode(raw []byte) (string, error) {
-	for _, e := range []struct {
-		mark  string
-		bytes int
-		order binary.ByteOrder
-	}{
-		// The mark of UTF-32 begins as that of UTF-16 does.
-		{"\xff\xfe\x00\x00", 4, binary.LittleEndian},
-		{"\x00\x00\xfe\xff", 4, binary.BigEndian},
-		{"\xff\xfe", 2, binary.LittleEndian},
-		{"\xfe\xff", 2, binary.BigEndian},
-	} {
-		if rest, ok := bytes.CutPrefix(raw, []byte(e.mark)); ok {
-			return wide(rest, e.bytes, e.order)
-		}
+	if w := markedWide(raw); w != nil {
+		return w.decode(raw)
 	}
 	if kind := kindOf(raw); kind != "" {
 		return "", Coded(CodeNotText, inputError("it is %s, not text", kind))
 	}
 	text := string(raw)
 	if at := strings.IndexByte(text, 0); at >= 0 {
-		if halfEmpty(raw) {
+		if detectUTF16(raw[:len(raw)&^1]) != "" {
 			return "", inputError("it is UTF-16 without a byte order mark: save it as UTF-8")
 		}
 		return "", Coded(CodeNotText,
@@ -84,56 +70,6 @@ func invalidAt(text string) int {
 		at += size
 	}
 	return -1
-}
-
-// wide decodes UTF-16 or UTF-32.
-func wide(raw []byte, size int, order binary.ByteOrder) (string, error) {
-	name := map[int]string{2: "UTF-16", 4: "UTF-32"}[size]
-	if len(raw)%size != 0 {
-		return "", inputError("it is %s and ends in the middle of a character: it is corrupt; save it "+
-			"again", name)
-	}
-	text := make([]byte, 0, len(raw))
-	var high rune
-	for i := 0; i < len(raw); i += size {
-		var r rune
-		if size == 4 {
-			u := order.Uint32(raw[i:])
-			r = rune(min(u, utf8.MaxRune+1))
-		} else {
-			r = rune(order.Uint16(raw[i:]))
-		}
-		switch {
-		case size == 2 && high != 0:
-			r, high = utf16.DecodeRune(high, r), 0
-			if r == utf8.RuneError {
-				r = -1
-			}
-		case size == 2 && utf16.IsSurrogate(r) && i+size < len(raw):
-			high = r
-			continue
-		}
-		if r == 0 || !utf8.ValidRune(r) {
-			return "", At(string(text), int64(len(text)), "invalid %s character: the file is corrupt; "+
-				"save it again as UTF-8", name)
-		}
-		text = utf8.AppendRune(text, r)
-	}
-	return string(text), nil
-}
-
-// halfEmpty reports whether most of the characters at the beginning have a zero byte, as Latin
-// letters have in UTF-16.
-func halfEmpty(raw []byte) bool {
-	head := raw[:min(len(raw), 256)&^1]
-	even, odd := 0, 0
-	for i, b := range head {
-		if b == 0 {
-			even += 1 - i%2
-			odd += i % 2
-		}
-	}
-	return len(head) > 0 && (even == 0 || odd == 0) && 4*max(even, odd) >= len(head)
 }
 
 // kindOf names the kind of a file that people take for a text, or want to be one; empty for what

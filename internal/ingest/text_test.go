@@ -36,7 +36,7 @@ func saved(text string) map[string][]byte {
 }
 
 func TestTextIsTheSameInEveryForm(t *testing.T) {
-	const text = "Clichéd and naïve:\na 🎬 film, Ω ≠ ≈\n\n"
+	const text = "Clichéd and naïve:\na 🎬 film, \ufffd Ω ≠ ≈\n\n"
 	for form, raw := range saved(text) {
 		if got, err := ingest.Text(raw); err != nil || got != text {
 			t.Errorf("%s: %q, %v", form, got, err)
