@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // conversation is the state of the chat command.
@@ -35,7 +36,7 @@ type conversation struct {
 	// lost counts the last turns, which have no answer because a message did not fit.
 	lost int
 	// lines has the lines of standard input, once they are being read.
-	lines <-chan string
+	lines <-chan ingest.Line
 	// used is the usage that has been reported.
 	used client.LanguageUsage
 }

@@ -33,8 +33,9 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 		defer stop()
 	}
 
-	lines, readErr := input.Lines(ctx, t.In, terminal)
+	lines, readErr := input.Lines(ctx, t.In)
 	t.lines = lines
+	encoding := ""
 	for {
 		if terminal {
 			t.slot.Warm(ctx, t.source)
@@ -42,7 +43,7 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 		}
 
 		turn, stop := signal.NotifyContext(ctx, os.Interrupt)
-		line := "/quit"
+		line := ingest.Line{Text: "/quit", Encoding: encoding}
 		more := true
 		select {
 		case line, more = <-lines:
@@ -54,7 +55,12 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 			return *readErr
 		}
 
-		quit, err := t.handle(turn, line)
+		if line.Encoding != encoding {
+			encoding = line.Encoding
+			t.Note(encodingNotice(encoding))
+		}
+
+		quit, err := t.handle(turn, line.Text)
 		interrupted := turn.Err() != nil
 		stop()
 		if quit || err != nil && (!terminal || ctx.Err() != nil) {
@@ -86,13 +92,13 @@ func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic,
 		return nil
 	}
 	if t.lines == nil {
-		t.lines, _ = input.Lines(ctx, t.In, true) // no answer is a no
+		t.lines, _ = input.Lines(ctx, t.In) // no answer is a no
 	}
 
 	fmt.Fprintf(t.Err, "%s. Continue? [y/N] ", text)
 	select {
 	case line := <-t.lines:
-		if word := strings.ToLower(strings.TrimSpace(line)); word == "y" || word == "yes" {
+		if word := strings.ToLower(strings.TrimSpace(line.Text)); word == "y" || word == "yes" {
 			return nil
 		}
 		return fmt.Errorf("%w: you declined, so the message was not sent", client.ErrRefused)
@@ -136,12 +142,20 @@ func readPrompt(env *cli.Env, args []string) (string, error) {
 		return "", err
 	}
 
-	text, err := ingest.Text(raw)
+	text, legacy, err := input.DecodePrompt(raw)
 	if err != nil {
-		return "", usage.Errorf("read the prompt: %w", err)
+		return "", err
 	}
+	if legacy != "" {
+		env.Note(encodingNotice(legacy))
+	}
+
 	if strings.TrimSpace(text) == "" {
 		return "", usage.Errorf("the prompt is empty")
 	}
 	return strings.TrimSuffix(text, "\n"), env.NoticeFile(args)
+}
+
+func encodingNotice(encoding string) string {
+	return fmt.Sprintf("read the input as %s; if that is wrong, save it as UTF-8", encoding)
 }

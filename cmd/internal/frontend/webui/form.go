@@ -76,8 +76,8 @@ type field struct {
 	BytesMax int
 	// Length is the number of an array's elements.
 	Length int
-	// Readings are the candidate decodings of a file whose encoding is ambiguous.
-	Readings []reading
+	// Notice names the legacy encoding of the file that the value was taken from.
+	Notice string
 	// Fault is the value's validation error.
 	Fault string
 

@@ -1,16 +1,11 @@
 package webui
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"mime/multipart"
 	"net/http"
-
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/japanese"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -21,8 +16,6 @@ const (
 	bytesOfCharacter = 4
 	// pictureBytesMax bounds an uploaded image.
 	pictureBytesMax = 16 << 20
-	// firstLines is how many characters of a reading are shown.
-	firstLines = 200
 )
 
 // filled holds the submitted values of a form.
@@ -76,21 +69,6 @@ func readValues(r *http.Request) (map[string]string, error) {
 	}
 }
 
-// reading is a text file decoded with one legacy encoding.
-type reading struct {
-	// Key is the encoding's name among the page's words.
-	Key, Text string
-}
-
-// First returns the beginning of the decoded text.
-func (r reading) First() string {
-	first := []rune(r.Text)
-	if len(first) <= firstLines {
-		return r.Text
-	}
-	return string(first[:firstLines]) + "…"
-}
-
 // FileMax returns the field's upload limit in bytes.
 func (e field) FileMax() int64 {
 	if e.Kind == kindPicture {
@@ -101,9 +79,6 @@ func (e field) FileMax() int64 {
 
 // takeFile replaces a field's value with the content of an uploaded file or a drawing.
 func (e *field) takeFile(say func(string, ...any) string, values filled) {
-	if text := values.text[e.Name+".as"]; text != "" {
-		e.Value = text // the person chose one of the readings
-	}
 	file := values.files[e.Name+".file"]
 	limit := e.FileMax()
 	switch {
@@ -118,12 +93,7 @@ func (e *field) takeFile(say func(string, ...any) string, values filled) {
 		}
 		e.Value = string(raw)
 		if e.Kind == kindText {
-			e.Value, e.Readings = readText(raw)
-			if e.Value == "" && e.Readings == nil {
-				e.Fault = say("binary")
-			} else if e.Readings != nil {
-				e.Fault = say("encoding")
-			}
+			e.takeText(say, raw)
 		}
 	}
 	if e.Kind == kindPicture && e.Value != "" {
@@ -134,6 +104,22 @@ func (e *field) takeFile(say func(string, ...any) string, values filled) {
 		return
 	}
 	e.Value = ingest.Normal(e.Value) // browsers send the line ends of Windows
+}
+
+// takeText replaces a field's value with the text of a file.
+func (e *field) takeText(say func(string, ...any) string, raw []byte) {
+	text, legacy, err := ingest.Decode(raw, "")
+	e.Value = text
+
+	invalid, _ := errors.AsType[*ingest.InputError](err)
+	switch {
+	case invalid != nil && invalid.Code == ingest.CodeEncoding:
+		e.Fault = say("encoding")
+	case text == "":
+		e.Fault = say("binary")
+	case legacy != "":
+		e.Notice = say("legacy", legacy)
+	}
 }
 
 // pictureFault returns the name of the form's text for an error of [rows.Picture].
@@ -152,28 +138,4 @@ func readFile(file *multipart.FileHeader) (_ []byte, err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	return io.ReadAll(f)
-}
-
-// readText decodes a text file, or returns the candidate decodings if its encoding is ambiguous. It
-// returns neither for binary data.
-func readText(raw []byte) (string, []reading) {
-	text, err := ingest.Text(raw)
-	if err == nil {
-		return text, nil
-	}
-	at, ok := errors.AsType[*ingest.InputError](err)
-	if !ok || at.Line == 0 || bytes.ContainsRune(raw, 0) {
-		return "", nil
-	}
-	var readings []reading
-	for _, old := range []struct {
-		key string
-		encoding.Encoding
-	}{{"sjis", japanese.ShiftJIS}, {"latin", charmap.Windows1252}} {
-		text, err := old.NewDecoder().Bytes(raw)
-		if err == nil && !bytes.ContainsRune(text, '\ufffd') {
-			readings = append(readings, reading{old.key, ingest.Normal(string(text))})
-		}
-	}
-	return "", readings
 }

@@ -174,13 +174,15 @@ func upload(t *testing.T, name, content string) filled {
 	return values
 }
 
-// TestTextFiles: a file is read in the encoding that it names, or the person chooses.
+// TestTextFiles: a file is read as Unicode, or a notice names the encoding that was detected.
 func TestTextFiles(t *testing.T) {
 	s, b := newVisitor(t).server, clinic(t)
 	for _, c := range []struct{ name, content, value, fault string }{
 		{"UTF-8", "\ufeffgut", "gut", ""},
 		{"UTF-16", "\xff\xfeg\x00u\x00t\x00", "gut", ""},
-		{"Shift JIS", "\x89\xc2", "", "Choose the version"},
+		{"Shift_JIS", "\x89\xc2", "可", ""},
+		{"Windows-1252", "caf\xe9", "café", ""},
+		{"Windows-1251", "\xcf\xf0\xe8\xe2\xe5\xf2", "", "encoding is unknown"},
 		{"zip", "PK\x03\x04\x00\x00", "", "not a text file"},
 		{"NUL", "a\x00b", "", "not a text file"},
 		{"large", strings.Repeat("a", 200), "", "too large"},
@@ -190,12 +192,10 @@ func TestTextFiles(t *testing.T) {
 			!strings.Contains(e.Fault, c.fault) {
 			t.Errorf("%s: %q, %q", c.name, e.Value, e.Fault)
 		}
-		if c.name == "Shift JIS" && (len(e.Readings) != 2 || e.Readings[0].Text != "可") {
-			t.Errorf("it may say %+v", e.Readings)
+		legacy := c.name == "Shift_JIS" || c.name == "Windows-1252"
+		if legacy && !strings.Contains(e.Notice, "read as "+c.name) || !legacy && e.Notice != "" {
+			t.Errorf("%s: the notice is %q", c.name, e.Notice)
 		}
-	}
-	if e := s.newForm("en", b, fill("f1.as", "可")).Fields[1]; e.Value != "可" || e.Fault != "" {
-		t.Errorf("chosen: %+v", e)
 	}
 }
 
@@ -234,7 +234,7 @@ func TestFormOfAHostileBrain(t *testing.T) {
 		{Name: "c", Type: abi.FieldText, MaxBytes: 400},
 	}, Answer: abi.Answer{Labels: []string{"l"}}}}
 	v := newVisitor(t)
-	p := v.server.newPanel("en", b, fill("f1/"+evil, evil, "f2.as", evil))
+	p := v.server.newPanel("en", b, fill("f1/"+evil, evil, "f2", evil))
 	if _, err := p.Form.request(); !errors.Is(err, errFaults) {
 		t.Errorf("the form took it: %v", err)
 	}

@@ -11,12 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
@@ -213,16 +211,16 @@ func (o *Offer) set(key, value string) {
 	}
 }
 
-// normalise removes a byte order mark, decodes the UTF-16 that it announces, and removes white
-// space around each line and around the text. No field begins or ends with any.
-func normalise(text []byte) string {
-	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+// normalise decodes a file, and removes white space around each line and around the text. No field
+// begins or ends with any.
+func normalise(file []byte) string {
+	text, _, err := ingest.Decode(file, "")
 	if err != nil {
-		return ""
+		text = string(file) // Its first line still tells a damaged offer from another file.
 	}
 
 	var normal strings.Builder
-	for line := range strings.Lines(string(decoded)) {
+	for line := range strings.Lines(text) {
 		normal.WriteString(strings.TrimSpace(line) + "\n")
 	}
 	return strings.TrimSpace(normal.String())

@@ -88,6 +88,8 @@ func TestChangedOfferIsRefused(t *testing.T) {
 		{"price 0.01\n", "price 0.01\nbudget 100\n"},
 		{"name motor\n", "name rotor\nname motor\n"},
 		{"questions 1000", "questions 01000"},
+		{"name motor", "name mot\xf6r"},
+		{"name motor", "name mot\x00r"},
 	} {
 		changed := strings.Replace(text, change[0], change[1], 1)
 		if _, err := Parse([]byte(changed)); !errors.Is(err, ErrChanged) {
@@ -103,6 +105,7 @@ func TestOfferSurvivesMailAndEditors(t *testing.T) {
 
 	for _, saved := range []string{
 		"\ufeff" + text, wide, "\n" + text, strings.ReplaceAll(text, "\n", " \r\n  "),
+		wide[2:], strings.ReplaceAll(text, "\n", "\r"),
 	} {
 		if _, err := Parse([]byte(saved)); err != nil {
 			t.Errorf("%.30q: %v", saved, err)

@@ -88,7 +88,6 @@ document.addEventListener('input', (e) => changed(e.target))
 document.addEventListener('change', (e) => {
   const input = /** @type {HTMLInputElement} */ (e.target)
   const file = input.files?.[0]
-  if (input.matches('.readings input')) near(input, 'textarea')?.focus() // the choice goes away
   if (!file || file.size <= Number(input.dataset.max ?? Infinity)) return
   e.stopImmediatePropagation()
   input.value = ''
