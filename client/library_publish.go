@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/level"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -71,7 +72,7 @@ func (c *Client) publishHeader(
 		err = base.WrapRPC("publish library", err)
 		var refused *RPCError
 		if errors.As(err, &refused) && refused.Reason == "library_loading" &&
-			base.Sleep(ctx, base.PollInterval) {
+			ctxtime.Sleep(ctx, base.PollInterval) == nil {
 			continue
 		}
 		return resp.GetLibrary(), err

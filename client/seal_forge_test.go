@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/connection"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -101,7 +102,7 @@ func sendSeal(ctx context.Context, c *client.Client, req *cerberusv1.PublishSeal
 	for {
 		_, err := c.Connection().Seals.PublishSeal(ctx, req)
 		err = base.WrapRPC("publish seal", err)
-		if !base.RefusedFor(err, "library_loading") || !base.Sleep(ctx, base.PollInterval) {
+		if !base.RefusedFor(err, "library_loading") || ctxtime.Sleep(ctx, base.PollInterval) != nil {
 			return err
 		}
 	}

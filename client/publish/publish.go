@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/internal/level"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -328,7 +329,7 @@ func (c *Client) sendSeal(
 		c.conn.Emit(ctx, base.Event{Phase: "publish the seal"})
 		resp, err := c.conn.Seals.PublishSeal(ctx, req)
 		err = base.WrapRPC("publish seal", err)
-		if base.RefusedFor(err, "library_loading") && base.Sleep(ctx, base.PollInterval) {
+		if base.RefusedFor(err, "library_loading") && ctxtime.Sleep(ctx, base.PollInterval) == nil {
 			continue
 		}
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -103,7 +104,7 @@ func (c *Conn) WaitReady(ctx context.Context) error {
 			reason = strings.TrimPrefix(err.Error(), phases.WaitForNode+": ")
 		}
 		c.Emit(ctx, base.Event{Phase: phases.WaitForNode, Detail: reason})
-		if base.Sleep(ctx, readyPause) {
+		if ctxtime.Sleep(ctx, readyPause) == nil {
 			continue
 		}
 		if errors.Is(ctx.Err(), context.Canceled) {

@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // A Meter measures the CPU time of the thread that started it.
@@ -29,5 +29,5 @@ func beginClockWork(now func() time.Time) Meter { return clockWork{now, now()} }
 func (clockWork) Spent(gas uint64) time.Duration { return time.Duration(gas / 2) }
 
 func (w clockWork) UseUp(ctx context.Context, budget time.Duration) {
-	base.Sleep(ctx, budget-w.now().Sub(w.began))
+	_ = ctxtime.Sleep(ctx, budget-w.now().Sub(w.began))
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 	"github.com/cerberus-host/cerberus/internal/language/talk"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -252,7 +253,7 @@ func (r *remote) attempt(ctx context.Context, matrix int, try func(*productNode)
 			errors.Is(err, base.ErrVerification) || !r.mayRetry(n):
 			r.dismiss(n, err)
 		default:
-			base.Sleep(ctx, time.Duration(attempts-1)*retry.FirstPause)
+			_ = ctxtime.Sleep(ctx, time.Duration(attempts-1)*retry.FirstPause)
 		}
 	}
 }

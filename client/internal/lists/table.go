@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/library"
@@ -209,7 +210,7 @@ func (t *listTable) patiently(ctx context.Context, call func() error) error {
 			return err
 		}
 		t.Conn.Emit(ctx, base.Event{Phase: phases.WaitForNode, Detail: base.Clean(err.Error())})
-		if !base.Sleep(ctx, base.PollInterval) {
+		if ctxtime.Sleep(ctx, base.PollInterval) != nil {
 			return err
 		}
 	}
