@@ -6,13 +6,12 @@ import (
 	"io"
 
 	"github.com/cerberus-host/cerberus/abi"
-	released "github.com/cerberus-host/cerberus/internal/list"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/library"
 )
 
 // ListHeader reads the header of a sealed list. It returns [ErrRefused] for an invalid one.
-func (s *Shelf) ListHeader(ctx context.Context, digest abi.Digest) (*released.Header, error) {
+func (s *Shelf) ListHeader(ctx context.Context, digest abi.Digest) (*list.Header, error) {
 	text, err := s.cfg.Blobs.ReadAll(ctx, digest, list.HeaderBytesMax)
 	if err != nil {
 		return nil, fmt.Errorf("read the header: %w", err)
@@ -21,7 +20,7 @@ func (s *Shelf) ListHeader(ctx context.Context, digest abi.Digest) (*released.He
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	return &released.Header{Header: h}, nil
+	return h, nil
 }
 
 // ReadyList is [Shelf.Ready] for a sealed list. It returns nil only after the node has recomputed

@@ -8,7 +8,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/holdings"
-	released "github.com/cerberus-host/cerberus/host/internal/member"
 	sealmember "github.com/cerberus-host/cerberus/host/internal/seal/member"
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/internal/order"
@@ -16,7 +15,7 @@ import (
 )
 
 // MemberCluster returns the view of the cluster that the node needs as a member of seals.
-func (s *Service) MemberCluster(replicas *replica.Store) released.Cluster {
+func (s *Service) MemberCluster(replicas *replica.Store) sealmember.Cluster {
 	return memberCluster{s.base, replicas}
 }
 
