@@ -53,13 +53,11 @@ def release(*flags: str) -> str:
 
 
 class VersionHook(MetadataHookInterface):
-    """Sets the version. The package cerberus-export depends on the same one of cerberus-host."""
+    """Sets the version."""
 
     def update(self, metadata: dict[str, Any]) -> None:
         """Fill in the dynamic fields."""
         metadata["version"] = release("-only=version")
-        if "dependencies" in metadata["dynamic"]:
-            metadata["dependencies"] = [f"cerberus-host=={metadata['version']}"]
 
 
 class ProgramHook(BuildHookInterface[Any]):

@@ -62,7 +62,7 @@ func TestMonitoringMetricsExist(t *testing.T) {
 	label := regexp.MustCompile(`\w+="[^$"]+"`)
 	// The manual's names of Python packages, exports, fields and errors that look like metrics.
 	notMetrics := []string{
-		"cerberus_host", "cerberus_export", "cerberus_abi_v1", "cerberus_chat", "process_ended",
+		"cerberus_host", "cerberus_abi_v1", "cerberus_chat", "process_ended",
 	}
 	aboutMetrics := []string{
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/operate/monitor.md",

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// wheels returns the wheel of each platform, and that of the exporter's former name.
+// wheels returns the wheel of each platform.
 //
 // pip builds them from pyproject.toml, as it does for a user. The hooks in python/hatch_build.py
 // call this command again for the version and the program.
@@ -24,11 +24,8 @@ func (b builder) wheels(ctx context.Context) (files, error) {
 	if err := os.RemoveAll(dir); err != nil {
 		return nil, err
 	}
-	if err := b.pipWheel(ctx, "./python", dir); err != nil {
-		return nil, err
-	}
 	for _, p := range b.platforms {
-		err := b.pipWheel(ctx, ".", dir, "-targets="+p.String(), "-program="+b.prebuilt)
+		err := b.pipWheel(ctx, dir, "-targets="+p.String(), "-program="+b.prebuilt)
 		if err != nil {
 			return nil, err
 		}
@@ -46,13 +43,13 @@ func (b builder) wheels(ctx context.Context) (files, error) {
 	return built, nil
 }
 
-// pipWheel builds the wheel of a Python project into dir. The hooks pass the flags to this command.
-func (b builder) pipWheel(ctx context.Context, project, dir string, flags ...string) error {
+// pipWheel builds a wheel into dir. The hooks pass the flags to this command.
+func (b builder) pipWheel(ctx context.Context, dir string, flags ...string) error {
 	encoded, err := json.Marshal(append(flags, "-version="+b.version, "-commit="+b.commit))
 	if err != nil {
 		return err
 	}
-	cmd := b.command(ctx, b.python, "-m", "pip", "wheel", "--no-deps", "--wheel-dir", dir, project)
+	cmd := b.command(ctx, b.python, "-m", "pip", "wheel", "--no-deps", "--wheel-dir", dir, ".")
 	// Without SOURCE_DATE_EPOCH, Hatchling gives all files one fixed time.
 	cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool {
 		return strings.HasPrefix(v, "SOURCE_DATE_EPOCH=")

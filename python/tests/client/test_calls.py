@@ -205,15 +205,6 @@ class PackageTest(Case):
         self.assertTrue(all("extra ==" in r for r in metadata.requires("cerberus-host")))
         self.assertNotIn("cerberus", {file.parts[0] for file in metadata.files("cerberus-host")})
 
-    def test_former_name(self):
-        """The released imports of the exporter work."""
-        import cerberus as former
-        from cerberus.brain import export
-        from cerberus.problem import ExportError
-
-        self.assertEqual((former.export, export), (cerberus.export,) * 2)
-        self.assertEqual((former.ExportError, ExportError), (cerberus.ExportError,) * 2)
-
     def test_advice_names_options(self):
         """Errors name the client's options, and leave commands as they are."""
         text = "raise --max-price, or run `cerberus ask --accept-new`; not --node-id"

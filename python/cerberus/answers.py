@@ -1,3 +1,0 @@
-"""The former name of a module of the exporter."""
-
-from cerberus_host._export.answers import *  # noqa: F403
