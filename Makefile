@@ -409,7 +409,7 @@ check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the packag
 		cmd/internal/bench/tables
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
-		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
+		python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
 		tools/site/build.py tools/site/python_api.py tools/lattice/estimate.py cmd/internal/bench/tables
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache examples/quote
 
@@ -780,7 +780,7 @@ test-node: $(NODE_TOOLS) ## Install the npm packages, and test them; SLOW=1 also
 	fi
 	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))' $(if $(SLOW),slow)
 
-# Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheels
+# Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheel
 # into the environment $(1).
 define install-wheels
 	go build -o bin/cerberus ./cmd/cerberus
@@ -788,7 +788,7 @@ define install-wheels
 	go run ./tools/release -only wheel -out bin/wheels -program bin/cerberus -targets host \
 		-python $(CURDIR)/$(PYTHON_TOOLS)/bin/python
 	$(PYTHON_TOOLS)/bin/python -m pip --python $(1) install --quiet --no-compile --no-index \
-		--force-reinstall --find-links bin/wheels cerberus-export
+		--force-reinstall --find-links bin/wheels cerberus-host
 endef
 
 # Runs the tests in python/tests/$(2) with the interpreter $(1).
