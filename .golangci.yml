@@ -111,7 +111,7 @@ linters:
             - github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog
             - github.com/cerberus-host/cerberus/raftstore/ledger
         verifier:
-          files: ["**/proofs/{verifier,protocol,identity,bundle,keyset}/*.go", "!$test"]
+          files: ["**/proofs/{verifier,internal/protocol,identity,bundle,keyset}/*.go", "!$test"]
           deny:
             - {pkg: github.com/cerberus-host/cerberus/fhe/native, desc: verification must not trust an FHE kernel}
         client:

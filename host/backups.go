@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cerberus-host/cerberus/host/bucket"
 	"github.com/cerberus-host/cerberus/host/internal/backups"
+	"github.com/cerberus-host/cerberus/host/internal/bucket"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/internal/logbook"
 	"github.com/cerberus-host/cerberus/host/port"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/identity"
-	shelf "github.com/cerberus-host/cerberus/host/library"
+	shelf "github.com/cerberus-host/cerberus/host/internal/library"
 	"github.com/cerberus-host/cerberus/host/port"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/goldentest"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/host/form"
-	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/internal/logbook"
 )
 
 // openMeeting makes this node's part in bringing nodes together.

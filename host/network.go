@@ -9,8 +9,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
-	"github.com/cerberus-host/cerberus/host/catalog"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/internal/catalog"
 	"github.com/cerberus-host/cerberus/host/peer"
 	"github.com/cerberus-host/cerberus/host/port"
 	"github.com/cerberus-host/cerberus/host/replica"

@@ -5,8 +5,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/holdings"
-	"github.com/cerberus-host/cerberus/host/logbook"
-	"github.com/cerberus-host/cerberus/host/receipts"
+	"github.com/cerberus-host/cerberus/host/internal/logbook"
+	"github.com/cerberus-host/cerberus/host/internal/receipts"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )

@@ -9,8 +9,8 @@
 // A search returns a [Passage]. Similar passages share a row, because clients fetch whole rows. All
 // rows have the same length, so the length does not reveal which row was fetched.
 //
-// Package library/extract reads documents. Packages host/library and client implement the two sides
-// of a query.
+// Package library/extract reads documents. Packages host/internal/library and client implement the
+// two sides of a query.
 //
 // # Caveats
 //

@@ -13,8 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
-	"github.com/cerberus-host/cerberus/host/challenge"
 	"github.com/cerberus-host/cerberus/host/config"
+	"github.com/cerberus-host/cerberus/host/internal/challenge"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/cores"
 )

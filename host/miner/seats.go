@@ -3,7 +3,7 @@ package miner
 import (
 	"sync"
 
-	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/internal/logbook"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 	"github.com/cerberus-host/cerberus/proofs/opening"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
 	"github.com/cerberus-host/cerberus/proofs/verifier"
 )
 

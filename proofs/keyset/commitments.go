@@ -13,8 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 	"github.com/cerberus-host/cerberus/proofs/opening"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
 
 // transcriptLabel separates the challenges of key commitments from those of proofs.

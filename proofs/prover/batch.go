@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/proofs/identity"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 )
 
 // BatchMax is how many tasks a [Batch] has at most.

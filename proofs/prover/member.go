@@ -7,7 +7,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
 	"github.com/cerberus-host/cerberus/proofs/identity"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 )
 
 // member is a task of a [Batch]: a proof on its way that stops wherever the tasks meet.

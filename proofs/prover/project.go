@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/proofs/identity"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 )
 
 // lanes is the number of polynomials that are projected together.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 )
 
 //go:generate go -C ../../fhe/native/kernel/asm run ./project -out ../../../../proofs/prover/project_amd64.s -stubs ../../../../proofs/prover/project_stubs_amd64.go -pkg prover

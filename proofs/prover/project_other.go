@@ -4,7 +4,7 @@ package prover
 
 import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 )
 
 func newProjector(_ kernel.Path, matrix *protocol.Projection) projector {

@@ -14,8 +14,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 	"github.com/cerberus-host/cerberus/proofs/opening"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
 
 // memoryDefault is the default of Config.MemoryMax.

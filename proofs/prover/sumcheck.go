@@ -3,7 +3,7 @@ package prover
 import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
-	"github.com/cerberus-host/cerberus/proofs/protocol"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 )
 
 // sumCheck reduces the sum of the inner products of pairs of vectors, a public one and one

@@ -11,9 +11,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prooftest"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
 	"github.com/cerberus-host/cerberus/proofs/verifier"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
 	"github.com/cerberus-host/cerberus/proofs/identity"
-	"github.com/cerberus-host/cerberus/proofs/protocol"
+	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
 	"github.com/cerberus-host/cerberus/proofs/verifier"
 )
 

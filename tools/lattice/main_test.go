@@ -56,7 +56,7 @@ func TestNoOtherPackageSamplesMatrices(t *testing.T) {
 		"fhe", "fhe/lattigo", "fhe/scan", "internal/language/mask",
 		// These make inputs for tests and benchmarks, and protect nothing.
 		"cmd/internal/bench/rangecircuit", "fhe/fhetest", "fhe/known", "fhe/lattigo/yardstick",
-		"host/challenge",
+		"host/internal/challenge",
 	}
 
 	tree := os.DirFS(root)

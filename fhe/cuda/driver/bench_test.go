@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
+	"github.com/cerberus-host/cerberus/fhe/cuda/driver/internal/kernels"
 	"github.com/cerberus-host/cerberus/fhe/known"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
+	"github.com/cerberus-host/cerberus/fhe/cuda/driver/internal/kernels"
 	"github.com/cerberus-host/cerberus/fhe/native"
 )
 

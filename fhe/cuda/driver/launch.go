@@ -5,7 +5,7 @@ package driver
 import (
 	"unsafe"
 
-	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
+	"github.com/cerberus-host/cerberus/fhe/cuda/driver/internal/kernels"
 )
 
 // arguments is a Run of modular.h.

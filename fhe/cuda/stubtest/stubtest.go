@@ -125,7 +125,7 @@ func build(ctx context.Context, compiler, root string, flags []string) (string, 
 	built.Lock()
 	defer built.Unlock()
 	source := filepath.Join(root, folder, "stubtest/testdata/stub.cpp")
-	parts, err := filepath.Glob(filepath.Join(root, folder, "driver/kernels/*.[ch]*"))
+	parts, err := filepath.Glob(filepath.Join(root, folder, "driver/internal/kernels/*.[ch]*"))
 	if err != nil {
 		return "", fmt.Errorf("build the stub: %w", err)
 	}

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "../../driver/kernels/kernels.cu"
+#include "../../driver/internal/kernels/kernels.cu"
 
 namespace device {
 

@@ -1,0 +1,170 @@
+package service
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	shelf "github.com/cerberus-host/cerberus/host/internal/library"
+	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// Seals returns the backend of SealService.
+func (s *Service) Seals() api.Seals { return &seals{s.base, s.Libraries.shelf} }
+
+type seals struct {
+	*base
+
+	shelf *shelf.Shelf
+}
+
+// PublishSeal implements api.Seals.
+func (b *seals) PublishSeal(
+	ctx context.Context, caller api.Caller, req *cerberusv1.PublishSealRequest,
+) (*cerberusv1.PublishSealResponse, error) {
+	var cmd *raftlogv1.PublishSeal
+	var record *seal.Signed
+	err := b.read(ctx, func(v *state.View) (err error) {
+		if err := needSeals(v); err != nil {
+			return err
+		}
+		if err := need(v, caller, state.RoleAuthor); err != nil {
+			return err
+		}
+		if cmd, record, err = logcmd.PublishSeal(v.ClusterID(), caller.Address, req); err == nil {
+			err = record.Check(v.ClusterID(), record.Name, b.Time())
+		}
+		if err != nil {
+			return api.Refuse(api.InvalidArgument, "record", "%s", err)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if record.Kind == seal.List {
+		if err := b.checkList(ctx, record.Subject, req.GetPartDigests()); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := proposeCall(ctx, b.base, caller, cmd); err != nil {
+		return nil, libraryRefusal(err)
+	}
+	published, err := b.GetSeal(ctx, &cerberusv1.GetSealRequest{Name: record.Name})
+	if err != nil {
+		return nil, err
+	}
+	return &cerberusv1.PublishSealResponse{Seal: published.GetSeal()}, nil
+}
+
+// checkList refuses a list unless parts are the blobs that its header names, and hint and row
+// digests belong to its table.
+func (b *seals) checkList(ctx context.Context, header abi.Digest, parts [][]byte) error {
+	err := b.read(ctx, func(v *state.View) error { return committed(v, "record", header) })
+	if err != nil {
+		return err
+	}
+	h, err := b.shelf.ListHeader(ctx, header)
+	if err != nil {
+		return refusal(err)
+	}
+	var named [][]byte
+	for _, part := range h.Blobs() {
+		named = append(named, part.Digest[:])
+	}
+	slices.SortFunc(named, bytes.Compare)
+	if !slices.EqualFunc(slices.CompactFunc(named, bytes.Equal), parts, bytes.Equal) {
+		return api.Refuse(api.InvalidArgument, "part_digests", "the list's header names other blobs")
+	}
+	err = b.read(ctx, func(v *state.View) error {
+		for _, part := range h.Blobs() {
+			if blobBytes(v, part.Digest) != part.Bytes {
+				return api.Refuse(api.UnknownBlob, "part_digests",
+					"no blob of %d bytes with digest %s is committed", part.Bytes, part.Digest)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return refusal(b.shelf.ReadyList(ctx, header))
+}
+
+// RemoveSeal implements api.Seals.
+func (b *seals) RemoveSeal(
+	ctx context.Context, caller api.Caller, req *cerberusv1.RemoveSealRequest,
+) error {
+	err := b.read(ctx, func(v *state.View) error {
+		if err := needSeals(v); err != nil {
+			return err
+		}
+		return need(v, caller, state.RoleAuthor)
+	})
+	if err != nil {
+		return err
+	}
+	_, err = proposeCall(ctx, b.base, caller, logcmd.RemoveSeal(req))
+	return libraryRefusal(err)
+}
+
+// GetSeal implements api.Seals.
+func (b *seals) GetSeal(
+	ctx context.Context, req *cerberusv1.GetSealRequest,
+) (*cerberusv1.GetSealResponse, error) {
+	out := &cerberusv1.GetSealResponse{}
+	err := b.read(ctx, func(v *state.View) error {
+		s, ok := v.Seal(req.GetName())
+		if !ok {
+			return api.Refuse(api.UnknownSeal, "", "no seal is named %q", req.GetName())
+		}
+		out.Seal = protoSeal(v, &s)
+		return nil
+	})
+	return out, err
+}
+
+// ListSeals implements api.Seals.
+func (b *seals) ListSeals(
+	ctx context.Context, req *cerberusv1.ListSealsRequest,
+) (*cerberusv1.ListSealsResponse, error) {
+	out := &cerberusv1.ListSealsResponse{}
+	err := b.read(ctx, func(v *state.View) error {
+		out.Seals, out.Removed = nil, v.RemovedSeals(req.GetName())
+		for _, s := range v.Seals() {
+			if req.GetName() == "" || req.GetName() == s.Name {
+				out.Seals = append(out.Seals, protoSeal(v, &s))
+			}
+		}
+		return nil
+	})
+	return out, err
+}
+
+func protoSeal(v *state.View, s *state.Seal) *cerberusv1.Seal {
+	out := &cerberusv1.Seal{Record: s.Record, Brain: uint32(s.Brain), PublishedMs: s.PublishedMS}
+	if price := v.Price(s.Brain); price > 0 {
+		out.Price = typed.Amount(price).String()
+	}
+	for _, d := range s.Blobs() {
+		out.Bytes += blobBytes(v, d)
+	}
+	return out
+}
+
+// needSeals refuses a call if the cluster's level has no seals.
+func needSeals(v *state.View) error {
+	if v.Level() >= level.Seals {
+		return nil
+	}
+	return api.Refuse(api.Unsupported, "", "this cluster has level %d, seals need level %d: an "+
+		"admin can raise it with `cerberus cluster upgrade`", v.Level(), level.Seals)
+}
