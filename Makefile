@@ -260,8 +260,8 @@ test-release: ## Run every test target that CI omits (hours), or only PART=N; li
 	PART='$(PART)' SKIP='$(SKIP)' RESUME='$(RESUME)' PYTHON='$(PYTHON)' exec tools/test-release.sh
 
 .PHONY: test-s3
-test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/bucket against it
-	go test -count=1 -v ./host/bucket
+test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/internal/bucket against it
+	go test -count=1 -v ./host/internal/bucket
 
 .PHONY: test-web
 test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its own (needs npm)
@@ -464,7 +464,7 @@ brains: ## Rebuild the Brains that are embedded in the binary
 	go test -count=1 -run '^Test(Shipped|Guest)$$' ./cmd/internal/author/toolchain -update
 	go test -count=1 -run '^TestGuest$$' ./cmd/internal/language/convert ./cmd/internal/bert/oneround -update
 
-KERNELS    := fhe/cuda/driver/kernels
+KERNELS    := fhe/cuda/driver/internal/kernels
 CUDA_TOOLS := bin/cuda-tools
 
 .PHONY: cuda
