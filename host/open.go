@@ -285,23 +285,35 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
+	pools := n.service.Pools(n.relay)
 	public, err := api.New(api.Config{
-		Nodes: n.service.Nodes, Blobs: n.service.Blobs, Brains: n.service.Brains,
-		Catalogue: n.service.Brains, Tasks: n.service.Tasks, Libraries: n.service.Libraries,
-		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: authenticate,
-		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
-		Language: n.language, Ready: func() bool { return n.accepting() == nil },
+		Nodes:       n.service.Nodes,
+		Blobs:       n.service.Blobs,
+		Brains:      n.service.Brains,
+		Tasks:       n.service.Tasks,
+		Libraries:   n.service.Libraries,
+		Accounts:    n.service.Accounts,
+		Checkpoints: n.service.Accounts,
+		Network:     n.service.Network,
+		Times:       n.service.Times(n.clock.Clock),
+		Vouchers:    n.service.Vouchers(n.vouchers),
+		Seals:       n.service.Seals(),
+		Member:      n.member,
+		Studies:     n.service.Studies(),
+		Exams:       n.service.Exams(),
+		Pools:       pools,
+		Workers:     pools,
+		Language:    n.language,
+		Talk:        n.language.ServeTalk,
 		Debug: n.service.Debug(func() (*cerberusv1.GetDiagnosticsResponse, error) {
 			return n.diagnostics(metrics)
 		}),
+
 		Interceptors: n.book.Tracer.Interceptors(),
-		Times:        n.service.Times(n.clock.Clock),
-		Seals:        n.service.Seals(),
-		Studies:      n.service.Studies(),
-		Member:       n.member,
-		Pools:        n.service.Pools(n.relay),
-		Exams:        n.service.Exams(),
-		Checkpoints:  n.service.Accounts,
+		Authenticate: authenticate,
+		Caller:       service.Signer,
+		Ready:        func() bool { return n.accepting() == nil },
+		Log:          n.opts.Log,
 		BuyerOf:      n.buyerOf(),
 	})
 	if err != nil {

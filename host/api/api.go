@@ -20,36 +20,32 @@ import (
 // MessageBytesMax bounds one request message; a chunk of a blob is a quarter of it.
 const MessageBytesMax = 4 << 20
 
-// Config configures the handler. The backends, Caller and Authenticate are required.
+// Config configures the handler. Caller and Authenticate are required.
 type Config struct {
-	Nodes  Nodes
-	Blobs  Blobs
-	Brains Brains
-	Tasks  Tasks
-	// Catalogue lists Brains with their summaries. Without it, they are listed without.
-	Catalogue Catalogue
-	// Libraries answers encrypted questions.
-	Libraries Libraries
-	// Accounts and Network answer for units, licences and receipts.
-	Accounts Accounts
-	Network  Network
-	// Language computes the products of language Brains. Without it, LanguageService is not served.
-	Language Language
-	// Vouchers takes payments for calls outside the log; nil leaves the service out.
-	Vouchers Vouchers
-	// Seals publishes and lists seals; nil leaves the service out.
-	Seals Seals
-	// Member serves the seals that the node is a member of; nil leaves the service out.
-	Member Member
-	// Studies runs studies; nil leaves the service out.
-	Studies Studies
-	// Pools manages pools and serves their workers; nil leaves both services out.
-	Pools Pools
-	// Exams and Checkpoints may be nil, which leaves their service out.
-	Exams       Exams
-	Checkpoints Checkpoints
-	// Debug serves profiles and diagnostics; nil leaves the service out.
-	Debug Debug
+	// A service gets only requests that match the schema, and finds their signer with [CallerFrom].
+	// It rejects one with an [*Error]. A service that is nil is not served.
+	Nodes       cerberusv1connect.NodeServiceHandler
+	Blobs       cerberusv1connect.BlobServiceHandler
+	Brains      cerberusv1connect.BrainServiceHandler
+	Tasks       cerberusv1connect.TaskServiceHandler
+	Libraries   cerberusv1connect.LibraryServiceHandler
+	Accounts    cerberusv1connect.AccountServiceHandler
+	Checkpoints cerberusv1connect.CheckpointServiceHandler
+	Network     cerberusv1connect.NetworkServiceHandler
+	Times       cerberusv1connect.TimeServiceHandler
+	Vouchers    cerberusv1connect.VoucherServiceHandler
+	Seals       cerberusv1connect.SealServiceHandler
+	Member      cerberusv1connect.MemberServiceHandler
+	Studies     cerberusv1connect.StudyServiceHandler
+	Exams       cerberusv1connect.ExamServiceHandler
+	Pools       cerberusv1connect.PoolServiceHandler
+	Workers     cerberusv1connect.WorkerServiceHandler
+	Debug       cerberusv1connect.DebugServiceHandler
+	Language    cerberusv1connect.LanguageServiceHandler
+	// Talk serves the streams of LanguageService.Talk, in place of that method. Nothing has
+	// authenticated or limited a stream, so it must set the deadlines and bound its reads.
+	Talk func(ctx context.Context, stream Stream) error
+
 	// Interceptors wrap every call whose signature is valid or absent, and see its final error.
 	Interceptors []connect.Interceptor
 	// Authenticate wraps a handler with the check of signatures: it refuses forged requests and
@@ -57,8 +53,6 @@ type Config struct {
 	Authenticate func(http.Handler) http.Handler
 	// Caller returns who signed, or the zero Caller.
 	Caller func(ctx context.Context) Caller
-	// Times serves TimeService; nil leaves it out.
-	Times Times
 	// Ready says whether health checks answer "serving"; nil means always.
 	Ready func() bool
 	// Log receives errors that callers may not see; nil drops them.
@@ -92,58 +86,60 @@ func New(cfg Config) (http.Handler, error) {
 	options := connect.WithHandlerOptions(limits, outer, connect.WithInterceptors(
 		&errorInterceptor{log: cfg.Log}, staleReader{},
 		validate.NewInterceptor(validate.WithValidator(validator), validate.WithoutErrorDetails()),
-		signatures{cfg.Caller},
+		signatures{},
 	))
-	mux := http.NewServeMux()
-	c := callers(callers(cfg.Caller).located)
-	nodes := nodeService{caller: c, backend: cfg.Nodes}
-	mux.Handle(cerberusv1connect.NewNodeServiceHandler(nodes, options))
-	mux.Handle(cerberusv1connect.NewBlobServiceHandler(blobService{c, cfg.Blobs}, options))
-	brains := brainService{c, cfg.Brains, cfg.Catalogue}
-	mux.Handle(cerberusv1connect.NewBrainServiceHandler(brains, options))
-	mux.Handle(cerberusv1connect.NewTaskServiceHandler(taskService{c, cfg.Tasks}, options))
-	mux.Handle(cerberusv1connect.NewLibraryServiceHandler(libraryService{c, cfg.Libraries}, options))
-	mux.Handle(cerberusv1connect.NewAccountServiceHandler(accountService{c, cfg.Accounts}, options))
-	mux.Handle(cerberusv1connect.NewNetworkServiceHandler(networkService{c, cfg.Network}, options))
-	if cfg.Times != nil {
-		mux.Handle(cerberusv1connect.NewTimeServiceHandler(timeService{c, cfg.Times}, options))
-	}
-	if cfg.Vouchers != nil {
-		mux.Handle(cerberusv1connect.NewVoucherServiceHandler(voucherService{c, cfg.Vouchers}, options))
-	}
-	if cfg.Seals != nil {
-		mux.Handle(cerberusv1connect.NewSealServiceHandler(sealService{c, cfg.Seals}, options))
-	}
-	if cfg.Member != nil {
-		member := memberService{caller: c, backend: cfg.Member}
-		path, handler := cerberusv1connect.NewMemberServiceHandler(member, options)
-		mux.Handle(path, delivery.Track(handler))
-	}
-	if cfg.Studies != nil {
-		mux.Handle(cerberusv1connect.NewStudyServiceHandler(studyService{c, cfg.Studies}, options))
-	}
-	if cfg.Exams != nil {
-		service := examService{c, cfg.Exams}
-		mux.Handle(cerberusv1connect.NewExamServiceHandler(service, options))
-	}
-	if cfg.Checkpoints != nil {
-		service := checkpointService{c, cfg.Checkpoints}
-		mux.Handle(cerberusv1connect.NewCheckpointServiceHandler(service, options))
-	}
-	if cfg.Pools != nil {
-		mux.Handle(cerberusv1connect.NewPoolServiceHandler(poolService{c, cfg.Pools}, options))
-		mux.Handle(cerberusv1connect.NewWorkerServiceHandler(poolService{c, cfg.Pools}, options))
-	}
-	if cfg.Debug != nil {
-		mux.Handle(cerberusv1connect.NewDebugServiceHandler(debugService{c, cfg.Debug}, options))
-	}
+
+	mux := cfg.route(options)
 	explainScoring(mux)
 	mux.Handle(grpchealth.NewHandler(healthChecker{cfg.Ready}, limits))
 	reflector := grpcreflect.NewStaticReflector(serviceNames()...)
 	mux.Handle(grpcreflect.NewHandlerV1(reflector, limits))
 	mux.Handle(grpcreflect.NewHandlerV1Alpha(reflector, limits))
-	guarded := cfg.guard(cfg.Authenticate(cfg.assignSeats(mux)))
-	return cfg.withLanguage(guarded, mux, limits, options), nil
+
+	guarded := cfg.guard(cfg.Authenticate(cfg.identify(cfg.assignSeats(mux))))
+	return cfg.withTalk(guarded, limits), nil
+}
+
+// route returns a mux with the services of cerberus.v1.
+func (cfg Config) route(options connect.HandlerOption) *http.ServeMux {
+	mux := http.NewServeMux()
+	mount(mux, cerberusv1connect.NewNodeServiceHandler, cfg.Nodes, options)
+	mount(mux, cerberusv1connect.NewBlobServiceHandler, cfg.Blobs, options)
+	mount(mux, cerberusv1connect.NewBrainServiceHandler, cfg.Brains, options)
+	mount(mux, cerberusv1connect.NewTaskServiceHandler, cfg.Tasks, options)
+	mount(mux, cerberusv1connect.NewLibraryServiceHandler, cfg.Libraries, options)
+	mount(mux, cerberusv1connect.NewAccountServiceHandler, cfg.Accounts, options)
+	mount(mux, cerberusv1connect.NewCheckpointServiceHandler, cfg.Checkpoints, options)
+	mount(mux, cerberusv1connect.NewNetworkServiceHandler, cfg.Network, options)
+	mount(mux, cerberusv1connect.NewTimeServiceHandler, cfg.Times, options)
+	mount(mux, cerberusv1connect.NewVoucherServiceHandler, cfg.Vouchers, options)
+	mount(mux, cerberusv1connect.NewSealServiceHandler, cfg.Seals, options)
+	mount(mux, cerberusv1connect.NewStudyServiceHandler, cfg.Studies, options)
+	mount(mux, cerberusv1connect.NewExamServiceHandler, cfg.Exams, options)
+	mount(mux, cerberusv1connect.NewPoolServiceHandler, cfg.Pools, options)
+	mount(mux, cerberusv1connect.NewWorkerServiceHandler, cfg.Workers, options)
+	mount(mux, cerberusv1connect.NewDebugServiceHandler, cfg.Debug, options)
+	mount(mux, cerberusv1connect.NewLanguageServiceHandler, cfg.Language, options)
+	mount(mux, newMemberHandler, cfg.Member, options)
+	return mux
+}
+
+// mount adds a service to mux, unless it is nil.
+func mount[S any](
+	mux *http.ServeMux, newHandler func(S, ...connect.HandlerOption) (string, http.Handler),
+	service S, options connect.HandlerOption,
+) {
+	if any(service) != nil {
+		mux.Handle(newHandler(service, options))
+	}
+}
+
+// newMemberHandler also tells the member when a response has left the server's memory.
+func newMemberHandler(
+	member cerberusv1connect.MemberServiceHandler, options ...connect.HandlerOption,
+) (string, http.Handler) {
+	path, handler := cerberusv1connect.NewMemberServiceHandler(member, options...)
+	return path, delivery.Track(handler)
 }
 
 func serviceNames() []string {

@@ -26,31 +26,35 @@ import (
 
 // backend answers what a test tells it to.
 type backend struct {
-	api.Nodes
-	api.Blobs
-	api.Brains
-	api.Tasks
+	cerberusv1connect.UnimplementedNodeServiceHandler
+	cerberusv1connect.UnimplementedBlobServiceHandler
+	cerberusv1connect.UnimplementedBrainServiceHandler
+	cerberusv1connect.UnimplementedTaskServiceHandler
 
 	status func(context.Context) (*cerberusv1.GetStatusResponse, error)
 	chunk  func(api.Caller, *cerberusv1.PutChunkRequest) error
 	watch  func(context.Context, func(*cerberusv1.Task) error) error
 }
 
-func (b *backend) Status(ctx context.Context) (*cerberusv1.GetStatusResponse, error) {
+func (b *backend) GetStatus(
+	ctx context.Context, _ *cerberusv1.GetStatusRequest,
+) (*cerberusv1.GetStatusResponse, error) {
 	return b.status(ctx)
 }
 
 func (b *backend) PutChunk(
-	_ context.Context, c api.Caller, req *cerberusv1.PutChunkRequest,
-) error {
-	return b.chunk(c, req)
+	ctx context.Context, req *cerberusv1.PutChunkRequest,
+) (*cerberusv1.PutChunkResponse, error) {
+	return &cerberusv1.PutChunkResponse{}, b.chunk(api.CallerFrom(ctx), req)
 }
 
 func (b *backend) WatchTask(
-	ctx context.Context, _ api.Caller, _ *cerberusv1.WatchTaskRequest,
-	send func(*cerberusv1.Task) error,
+	ctx context.Context, _ *cerberusv1.WatchTaskRequest,
+	stream *connect.ServerStream[cerberusv1.WatchTaskResponse],
 ) error {
-	return b.watch(ctx, send)
+	return b.watch(ctx, func(task *cerberusv1.Task) error {
+		return stream.Send(&cerberusv1.WatchTaskResponse{Task: task})
+	})
 }
 
 type callerKey struct{}
@@ -144,6 +148,26 @@ func TestSchemaIsEnforced(t *testing.T) {
 		change(req)
 		_, err := c.PutChunk(t.Context(), req)
 		wantRefusal(t, err, connect.CodeInvalidArgument, api.InvalidArgument, field)
+	}
+}
+
+func TestServicesSeeTheCaller(t *testing.T) {
+	var got api.Caller
+	s := serve(t, &backend{chunk: func(caller api.Caller, _ *cerberusv1.PutChunkRequest) error {
+		got = caller
+		return nil
+	}}, nil)
+
+	ctx, call := connect.NewClientContext(t.Context())
+	call.RequestHeader().Set(api.TypedHeader, "0x"+strings.Repeat("07", 65))
+	c := cerberusv1connect.NewBlobServiceClient(s.Client(), s.URL, asCaller("a"))
+	if _, err := c.PutChunk(ctx, chunkRequest()); err != nil {
+		t.Fatal(err)
+	}
+
+	if got.Address != (abi.Address{'a'}) || !strings.HasPrefix(got.Remote, "127.0.0.1:") ||
+		!bytes.Equal(got.Typed, bytes.Repeat([]byte{7}, 65)) {
+		t.Errorf("got %+v", got)
 	}
 }
 

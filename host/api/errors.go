@@ -14,7 +14,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Error is returned by a backend for a request that it rejects or cannot fulfil. Reason must be
+// Error is returned by a service for a request that it rejects or cannot fulfil. Reason must be
 // one of [Reasons]. Message, Field and Fix reach the caller and may contain only names, numbers
 // and digests.
 type Error struct {

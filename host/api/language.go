@@ -24,16 +24,6 @@ func languageReasons() []ReasonRow {
 	}}
 }
 
-// Language is the backend of LanguageService.
-type Language interface {
-	LoadMatrices(
-		ctx context.Context, caller Caller, req *cerberusv1.LoadMatricesRequest,
-	) (*cerberusv1.LoadMatricesResponse, error)
-	// Talk serves a stream that nothing has authenticated or limited. It must set the deadlines and
-	// bound its reads. Its error ends the stream.
-	Talk(ctx context.Context, stream Stream) error
-}
-
 // Stream is the raw body of a streaming request and of its response: Protobuf messages, each with
 // the five bytes that Connect and gRPC put before it. A write is sent at once.
 type Stream interface {
@@ -69,7 +59,7 @@ func isTalk(r *http.Request) bool {
 }
 
 // talkHandler serves LanguageService.Talk. Connect negotiates the protocol and ends the stream, but
-// the backend reads and writes the messages in between itself.
+// Config.Talk reads and writes the messages in between itself.
 func (cfg Config) talkHandler(limits connect.HandlerOption) http.Handler {
 	const procedure = cerberusv1connect.LanguageServiceTalkProcedure
 	handler := connect.NewBidiStreamHandler(procedure, cfg.talk, limits,
@@ -94,34 +84,16 @@ func (cfg Config) talk(
 	if s.Send(nil) != nil { // it sends the response headers
 		return Refuse(Cancelled, "", "the caller cancelled the request")
 	}
-	return cfg.Language.Talk(ctx, stream)
+	return cfg.Talk(ctx, stream)
 }
 
-// languageService serves the signed calls of LanguageService.
-type languageService struct {
-	cerberusv1connect.UnimplementedLanguageServiceHandler
-
-	caller  callers
-	backend Language
-}
-
-func (s languageService) LoadMatrices(
-	ctx context.Context, req *cerberusv1.LoadMatricesRequest,
-) (*cerberusv1.LoadMatricesResponse, error) {
-	return s.backend.LoadMatrices(ctx, s.caller(ctx), req)
-}
-
-// withLanguage adds LanguageService to mux if it has a backend. It returns a handler that serves
-// the streams of Talk and passes other requests to next. Such a stream has no end that a signature
-// could cover, and no limit on its length.
-func (cfg Config) withLanguage(
-	next http.Handler, mux *http.ServeMux, limits, options connect.HandlerOption,
-) http.Handler {
-	if cfg.Language == nil {
+// withTalk returns a handler that serves the streams of Talk and passes other requests to next.
+// Such a stream has no end that a signature could cover, and no limit on its length.
+func (cfg Config) withTalk(next http.Handler, limits connect.HandlerOption) http.Handler {
+	if cfg.Talk == nil {
 		return next
 	}
-	service := languageService{caller: callers(cfg.Caller).located, backend: cfg.Language}
-	mux.Handle(cerberusv1connect.NewLanguageServiceHandler(service, options))
+
 	talk := cfg.talkHandler(limits)
 	seats := newSeats(orDefault(cfg.WatchesMax, WatchesMaxDefault))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -14,12 +14,10 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/talk"
 )
 
-// sink is a backend that answers each call of a fixed size with one byte.
-type sink struct{ api.Language }
-
 const sinkCallBytes = 2 * api.MessageBytesMax
 
-func (sink) Talk(_ context.Context, stream api.Stream) error {
+// sink answers each call of a fixed size with one byte.
+func sink(_ context.Context, stream api.Stream) error {
 	conn := talk.NewConn(stream, stream)
 	for {
 		h, err := conn.ReadHeader()
@@ -65,7 +63,7 @@ func TestUpgradedStreamEndsWithItsReason(t *testing.T) {
 func serveSink(t *testing.T) string {
 	t.Helper()
 	handler, err := api.New(api.Config{
-		Language: sink{}, WatchesMax: 1,
+		Talk: sink, WatchesMax: 1,
 		Caller:       func(context.Context) api.Caller { return api.Caller{} },
 		Authenticate: func(http.Handler) http.Handler { return http.NotFoundHandler() },
 	})

@@ -134,7 +134,7 @@ func (cfg Config) seat(s *seats, next http.Handler, w http.ResponseWriter, r *ht
 func (cfg Config) assignSeats(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		t, ok := r.Context().Value(seatKey{}).(*seat)
-		if ok && !t.assign(cfg.BuyerOf(cfg.Caller(r.Context()).Address)) {
+		if ok && !t.assign(cfg.BuyerOf(CallerFrom(r.Context()).Address)) {
 			cfg.refuseBusy(t.seats, w, r)
 			return
 		}

@@ -17,6 +17,8 @@ const (
 	RequestsMaxDefault = 128
 	// WatchesMaxDefault bounds the streams in flight; they are idle most of the time.
 	WatchesMaxDefault = 1024
+	// PollsMax bounds the polls of workers in flight. They do not count as unary calls.
+	PollsMax = 4096
 
 	headerTimeout  = 5 * time.Second
 	bodyTimeout    = 60 * time.Second
@@ -29,6 +31,8 @@ const (
 	pieceBytes = 64 << 10
 	// bodyBytesMax is a message and its frame.
 	bodyBytesMax = MessageBytesMax + 1<<10
+	// pollBytesMax bounds the body of a poll.
+	pollBytesMax = 64 << 10
 	// streamsPerConnectionMax bounds what one HTTP/2 connection may ask at once.
 	streamsPerConnectionMax = 100
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
-// openProcedures are the calls that need no signature: they tell what everybody may know. Backends
+// openProcedures are the calls that need no signature: they tell what everybody may know. Services
 // look at who asks for a blob or a study.
 func openProcedures() []string {
 	return []string{
@@ -43,10 +43,10 @@ func openProcedures() []string {
 
 // signatures refuses calls that nobody signed, unless they are among [openProcedures]. It comes
 // after the check of the schema.
-type signatures struct{ caller callers }
+type signatures struct{}
 
-func (s signatures) check(ctx context.Context, procedure string) error {
-	if s.caller(ctx).Anonymous() && !slices.Contains(openProcedures(), procedure) {
+func (signatures) check(ctx context.Context, procedure string) error {
+	if CallerFrom(ctx).Anonymous() && !slices.Contains(openProcedures(), procedure) {
 		return Refuse(Unauthenticated, "", "the call must be signed")
 	}
 	return nil
@@ -54,12 +54,12 @@ func (s signatures) check(ctx context.Context, procedure string) error {
 
 // nameSigner adds the caller's address to a denial that lacks it. A signature over the wrong bytes
 // is valid for another address, so the address is the only sign of that mistake.
-func (s signatures) nameSigner(ctx context.Context, err error) error {
+func (signatures) nameSigner(ctx context.Context, err error) error {
 	denial, ok := errors.AsType[*Error](err)
 	if !ok || denial.Reason != PermissionDenied {
 		return err
 	}
-	caller := s.caller(ctx)
+	caller := CallerFrom(ctx)
 	if caller.Anonymous() || strings.Contains(denial.Message, caller.Address.String()) {
 		return err
 	}

@@ -93,9 +93,7 @@ func allProcedures() []procedure {
 // reached it.
 func anonymously(t *testing.T, p procedure) (reached bool) {
 	t.Helper()
-	interceptors := connect.WithInterceptors(signatures{func(context.Context) Caller {
-		return Caller{}
-	}})
+	interceptors := connect.WithInterceptors(signatures{})
 	var handler http.Handler = connect.NewUnaryHandler(p.path,
 		func(context.Context, *connect.Request[emptypb.Empty]) (
 			*connect.Response[emptypb.Empty], error,
@@ -158,8 +156,7 @@ func TestDenialNamesTheSigner(t *testing.T) {
 		{abi.Address{}, PermissionDenied, "not yours", "not yours"},
 	} {
 		const path = "/cerberus.v1.BlobService/StatBlob"
-		interceptors := connect.WithInterceptors(&errorInterceptor{},
-			signatures{func(context.Context) Caller { return Caller{Address: c.caller} }})
+		interceptors := connect.WithInterceptors(&errorInterceptor{}, signatures{})
 		refusal := &Error{Reason: c.reason, Message: c.message}
 		unary := connect.NewUnaryHandler(path, func(context.Context, *connect.Request[emptypb.Empty]) (
 			*connect.Response[emptypb.Empty], error,
@@ -178,7 +175,8 @@ func TestDenialNamesTheSigner(t *testing.T) {
 			{unary, "application/json", "{}"},
 			{stream, "application/connect+json", "\x00\x00\x00\x00\x02{}"},
 		} {
-			r := httptest.NewRequest(http.MethodPost, path, strings.NewReader(call.body))
+			ctx := WithCaller(t.Context(), Caller{Address: c.caller})
+			r := httptest.NewRequestWithContext(ctx, http.MethodPost, path, strings.NewReader(call.body))
 			r.Header.Set("Content-Type", call.contentType)
 			w := httptest.NewRecorder()
 			call.handler.ServeHTTP(w, r)

@@ -1,11 +1,7 @@
 package api
 
 import (
-	"context"
-
 	"connectrpc.com/connect"
-
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // Reasons about vouchers and their sessions.
@@ -38,29 +34,4 @@ func voucherReasons() []ReasonRow {
 			"Use another node, or ask the operator to lower min_price.",
 		},
 	}
-}
-
-// Vouchers is the backend of VoucherService.
-type Vouchers interface {
-	Pay(ctx context.Context, caller Caller, req *cerberusv1.PayRequest) (
-		*cerberusv1.PayResponse, error)
-	CloseSession(ctx context.Context, caller Caller, req *cerberusv1.CloseSessionRequest) (
-		*cerberusv1.CloseSessionResponse, error)
-}
-
-type voucherService struct {
-	caller  callers
-	backend Vouchers
-}
-
-func (s voucherService) Pay(
-	ctx context.Context, req *cerberusv1.PayRequest,
-) (*cerberusv1.PayResponse, error) {
-	return s.backend.Pay(ctx, s.caller(ctx), req)
-}
-
-func (s voucherService) CloseSession(
-	ctx context.Context, req *cerberusv1.CloseSessionRequest,
-) (*cerberusv1.CloseSessionResponse, error) {
-	return s.backend.CloseSession(ctx, s.caller(ctx), req)
 }

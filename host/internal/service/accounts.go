@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/internal/receipts"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -21,12 +22,13 @@ type Accounts struct {
 	receipts *receipts.Store
 }
 
-var _ api.Accounts = (*Accounts)(nil)
+var _ cerberusv1connect.AccountServiceHandler = (*Accounts)(nil)
 
-// GetAccount implements api.Accounts.
+// GetAccount implements AccountService.
 func (b *Accounts) GetAccount(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetAccountRequest,
+	ctx context.Context, req *cerberusv1.GetAccountRequest,
 ) (*cerberusv1.GetAccountResponse, error) {
+	caller := api.CallerFrom(ctx)
 	who, err := addressOr("address", req.GetAddress(), caller.Address)
 	if err == nil {
 		err = b.once(caller)
@@ -91,10 +93,11 @@ func protoAllowance(a *state.PayerAllowance) *cerberusv1.Allowance {
 	}
 }
 
-// ListAccounts implements api.Accounts.
+// ListAccounts implements AccountService.
 func (b *Accounts) ListAccounts(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ListAccountsRequest,
+	ctx context.Context, req *cerberusv1.ListAccountsRequest,
 ) (*cerberusv1.ListAccountsResponse, error) {
+	caller := api.CallerFrom(ctx)
 	after, err := addressOr("after", req.GetAfter(), abi.Address{})
 	if err == nil {
 		err = b.once(caller)

@@ -14,10 +14,11 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Act implements api.Accounts. Any caller may submit a transaction that its owner signed.
+// Act implements AccountService. Any caller may submit a transaction that its owner signed.
 func (b *Accounts) Act(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ActRequest,
+	ctx context.Context, req *cerberusv1.ActRequest,
 ) (*cerberusv1.ActResponse, error) {
+	caller := api.CallerFrom(ctx)
 	act, err := actOf(req)
 	if err != nil {
 		return nil, err

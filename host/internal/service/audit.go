@@ -54,10 +54,11 @@ func (c *base) note(
 	return err
 }
 
-// Audit implements api.Nodes.
-func (b *Nodes) Audit(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ListAuditRecordsRequest,
+// ListAuditRecords implements NodeService.
+func (b *Nodes) ListAuditRecords(
+	ctx context.Context, req *cerberusv1.ListAuditRecordsRequest,
 ) (*cerberusv1.ListAuditRecordsResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}

@@ -15,12 +15,13 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// CreateBackup implements api.Nodes. The backup is a blob of the caller's, for an hour. If the
+// CreateBackup implements NodeService. The backup is a blob of the caller's, for an hour. If the
 // cluster cannot store it, because a disk or quota is full or too few nodes are up, this node
 // serves it from memory.
 func (b *Nodes) CreateBackup(
-	ctx context.Context, caller api.Caller,
+	ctx context.Context, _ *cerberusv1.CreateBackupRequest,
 ) (*cerberusv1.CreateBackupResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -50,30 +51,31 @@ func (b *Nodes) CreateBackup(
 	}, nil
 }
 
-// RestoreBackup implements api.Nodes. Only the leader can do it; clients go on to the next node.
+// RestoreBackup implements NodeService. Only the leader can do it; clients go on to the next node.
 // Who may do it is decided by the state that is replaced.
 func (b *Nodes) RestoreBackup(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RestoreBackupRequest,
-) error {
+	ctx context.Context, req *cerberusv1.RestoreBackupRequest,
+) (*cerberusv1.RestoreBackupResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
-		return err
+		return nil, err
 	}
 	err := b.permit(ctx, caller, state.RoleAdmin)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !b.Leading() {
-		return refusal(raftstore.ErrNotLeader)
+		return nil, refusal(raftstore.ErrNotLeader)
 	}
 	data, err := b.blobs.catalog.Replicas.ReadAll(ctx, abi.Digest(req.GetDigest()), blob.BytesMax,
 		holdings.Read)
 	if err != nil {
-		return refusal(err)
+		return nil, refusal(err)
 	}
 	if err := b.note(ctx, caller, &raftlogv1.NoteAction{
 		Action: raftlogv1.Action_ACTION_RESTORE_BACKUP, Subject: req.GetDigest(),
 	}); err != nil {
-		return err
+		return nil, err
 	}
 	if req.GetNewCluster() {
 		err = b.Raft.RestoreNew(ctx, bytes.NewReader(data), int64(len(data)))
@@ -81,11 +83,11 @@ func (b *Nodes) RestoreBackup(
 		err = b.Raft.Restore(ctx, bytes.NewReader(data), int64(len(data)), false)
 	}
 	if errors.Is(err, raftstore.ErrBackup) {
-		return api.Refuse(api.InvalidArgument, "digest", "%v", err)
+		return nil, api.Refuse(api.InvalidArgument, "digest", "%v", err)
 	}
 	if err == nil {
 		b.Log.Warn("restored the cluster's state from a backup", "digest",
 			abi.Digest(req.GetDigest()), "by", caller.Address)
 	}
-	return refusal(err)
+	return &cerberusv1.RestoreBackupResponse{}, refusal(err)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -34,12 +35,13 @@ type Blobs struct {
 	backup memoryBackup
 }
 
-var _ api.Blobs = (*Blobs)(nil)
+var _ cerberusv1connect.BlobServiceHandler = (*Blobs)(nil)
 
-// StartUpload implements api.Blobs.
+// StartUpload implements BlobService.
 func (b *Blobs) StartUpload(
-	ctx context.Context, caller api.Caller, req *cerberusv1.StartUploadRequest,
+	ctx context.Context, req *cerberusv1.StartUploadRequest,
 ) (*cerberusv1.StartUploadResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -179,12 +181,13 @@ func (b *Blobs) PutOwn(
 	return d, refusal(b.catalog.Publish(ctx, x, kind, owner))
 }
 
-// PutChunk implements api.Blobs.
+// PutChunk implements BlobService.
 func (b *Blobs) PutChunk(
-	_ context.Context, caller api.Caller, req *cerberusv1.PutChunkRequest,
-) error {
+	ctx context.Context, req *cerberusv1.PutChunkRequest,
+) (*cerberusv1.PutChunkResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
-		return err
+		return nil, err
 	}
 	var err error
 	if id, index := blob.UploadID(req.GetUploadId()), int(req.GetIndex()); req.GetUnhashed() {
@@ -195,13 +198,14 @@ func (b *Blobs) PutChunk(
 	if err == nil {
 		b.metrics.BlobIn(len(req.GetData()))
 	}
-	return refusal(err)
+	return &cerberusv1.PutChunkResponse{}, refusal(err)
 }
 
-// CommitUpload implements api.Blobs.
+// CommitUpload implements BlobService.
 func (b *Blobs) CommitUpload(
-	ctx context.Context, caller api.Caller, req *cerberusv1.CommitUploadRequest,
+	ctx context.Context, req *cerberusv1.CommitUploadRequest,
 ) (*cerberusv1.CommitUploadResponse, error) {
+	caller := api.CallerFrom(ctx)
 	up, err := b.catalog.Replicas.CommitUpload(ctx, blob.UploadID(req.GetUploadId()), caller.Address,
 		req.GetRegions(), func(up blob.Upload) replica.Record {
 			return func(ctx context.Context, holders []abi.Address) error {
@@ -228,10 +232,11 @@ func (b *Blobs) recordUpload(
 	return catalog.RefusedByLog(err)
 }
 
-// ReadBlob implements api.Blobs.
+// ReadBlob implements BlobService.
 func (b *Blobs) ReadBlob(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ReadBlobRequest,
+	ctx context.Context, req *cerberusv1.ReadBlobRequest,
 ) (*cerberusv1.ReadBlobResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -255,10 +260,11 @@ func (b *Blobs) ReadBlob(
 	return &cerberusv1.ReadBlobResponse{Data: data, TotalBytes: total}, nil
 }
 
-// StatBlob implements api.Blobs. A blob that the caller may not read is not there.
+// StatBlob implements BlobService. A blob that the caller may not read is not there.
 func (b *Blobs) StatBlob(
-	ctx context.Context, caller api.Caller, req *cerberusv1.StatBlobRequest,
+	ctx context.Context, req *cerberusv1.StatBlobRequest,
 ) (*cerberusv1.StatBlobResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}

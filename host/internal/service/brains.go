@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -24,13 +25,14 @@ type Brains struct {
 	sections *sectionCache
 }
 
-var _ api.Brains = (*Brains)(nil)
+var _ cerberusv1connect.BrainServiceHandler = (*Brains)(nil)
 
-// RegisterModule implements api.Brains: it checks the module, stores its Programs and
+// RegisterModule implements BrainService: it checks the module, stores its Programs and
 // Plans, and proposes the registration in the caller's name.
 func (b *Brains) RegisterModule(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RegisterModuleRequest,
+	ctx context.Context, req *cerberusv1.RegisterModuleRequest,
 ) (*cerberusv1.RegisterModuleResponse, error) {
+	caller := api.CallerFrom(ctx)
 	module := abi.Digest(req.GetModuleDigest())
 	id := abi.BrainID(req.GetBrain())
 	level := 0
@@ -176,36 +178,38 @@ func (b *Brains) storeVariant(ctx context.Context, v *registry.Variant) error {
 	return err
 }
 
-// ActivateModule implements api.Brains.
+// ActivateModule implements BrainService.
 func (b *Brains) ActivateModule(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ActivateModuleRequest,
-) error {
+	ctx context.Context, req *cerberusv1.ActivateModuleRequest,
+) (*cerberusv1.ActivateModuleResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
-		return err
+		return nil, err
 	}
 	if req.GetKeepPrevious() {
 		if err := b.read(ctx, needKeptVersions); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.ActivateModule(req))
-	return err
+	return &cerberusv1.ActivateModuleResponse{}, err
 }
 
-// RetireBrain implements api.Brains.
+// RetireBrain implements BrainService.
 func (b *Brains) RetireBrain(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RetireBrainRequest,
-) error {
+	ctx context.Context, req *cerberusv1.RetireBrainRequest,
+) (*cerberusv1.RetireBrainResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
-		return err
+		return nil, err
 	}
 	if len(req.GetModuleDigest()) > 0 {
 		if err := b.read(ctx, needKeptVersions); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.RetireBrain(req))
-	return err
+	return &cerberusv1.RetireBrainResponse{}, err
 }
 
 // needKeptVersions keeps a command out of the log that an older leader would misread.
@@ -218,21 +222,28 @@ func needKeptVersions(v *state.View) error {
 		level.KeptVersions)
 }
 
-// SetBrainQuorum implements api.Brains.
+// SetBrainQuorum implements BrainService.
 func (b *Brains) SetBrainQuorum(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetBrainQuorumRequest,
-) error {
+	ctx context.Context, req *cerberusv1.SetBrainQuorumRequest,
+) (*cerberusv1.SetBrainQuorumResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
-		return err
+		return nil, err
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.SetBrainQuorum(req))
-	return err
+	return &cerberusv1.SetBrainQuorumResponse{}, err
 }
 
-// ListBrains implements api.Brains. The list leaves out Plans, which GetBrain tells: a
+// ListBrains implements BrainService. The list leaves out Plans, which GetBrain tells: a
 // thousand Brains with all of theirs would not fit into a message. Only this list has the last
 // task of an active version, because the search is too long to precede every question.
-func (b *Brains) ListBrains(ctx context.Context) (*cerberusv1.ListBrainsResponse, error) {
+func (b *Brains) ListBrains(
+	ctx context.Context, req *cerberusv1.ListBrainsRequest,
+) (*cerberusv1.ListBrainsResponse, error) {
+	if req.GetSummaries() {
+		return b.listSummaries(ctx)
+	}
+
 	out := &cerberusv1.ListBrainsResponse{}
 	err := b.read(ctx, func(v *state.View) error {
 		lastTasksMS := v.LastActiveTasksMS()
@@ -255,7 +266,7 @@ func (b *Brains) ListBrains(ctx context.Context) (*cerberusv1.ListBrainsResponse
 	return out, err
 }
 
-// GetBrain implements api.Brains.
+// GetBrain implements BrainService.
 func (b *Brains) GetBrain(
 	ctx context.Context, req *cerberusv1.GetBrainRequest,
 ) (*cerberusv1.GetBrainResponse, error) {

@@ -11,10 +11,10 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// GetReceiptHashes implements api.Checkpoints. A hash reveals nothing, because each receipt has a
+// GetReceiptHashes implements CheckpointService. A hash reveals nothing, because each receipt has a
 // salted digest.
 func (b *Accounts) GetReceiptHashes(
-	ctx context.Context, _ api.Caller, req *cerberusv1.GetReceiptHashesRequest,
+	ctx context.Context, req *cerberusv1.GetReceiptHashesRequest,
 ) (*cerberusv1.GetReceiptHashesResponse, error) {
 	out, page := &cerberusv1.GetReceiptHashesResponse{}, uint64(req.GetPage())
 	err := b.read(ctx, func(v *state.View) error {
@@ -33,10 +33,11 @@ func (b *Accounts) GetReceiptHashes(
 	return out, nil
 }
 
-// ReclaimBrain implements api.Checkpoints.
+// ReclaimBrain implements CheckpointService.
 func (b *Accounts) ReclaimBrain(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ReclaimBrainRequest,
+	ctx context.Context, req *cerberusv1.ReclaimBrainRequest,
 ) (*cerberusv1.ReclaimBrainResponse, error) {
+	caller := api.CallerFrom(ctx)
 	err := proposeChecked(ctx, b.base, caller, level.IdleLicences, logcmd.ReclaimBrain(req))
 	if err != nil {
 		return nil, err

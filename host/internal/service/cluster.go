@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -27,13 +28,12 @@ type Nodes struct {
 	surveying ctxmutex.Mutex
 }
 
-var (
-	_ api.Nodes    = (*Nodes)(nil)
-	_ api.Surveyor = (*Nodes)(nil)
-)
+var _ cerberusv1connect.NodeServiceHandler = (*Nodes)(nil)
 
-// Status implements api.Nodes. It answers even while the node is not ready, from local state.
-func (b *Nodes) Status(context.Context) (*cerberusv1.GetStatusResponse, error) {
+// GetStatus implements NodeService. It answers even while the node is not ready, from local state.
+func (b *Nodes) GetStatus(
+	_ context.Context, _ *cerberusv1.GetStatusRequest,
+) (*cerberusv1.GetStatusResponse, error) {
 	self := b.Self()
 	out := &cerberusv1.GetStatusResponse{
 		ClusterId: b.Cluster(), NodeAddress: self[:], Version: b.version,
@@ -87,19 +87,22 @@ func (b *Nodes) Status(context.Context) (*cerberusv1.GetStatusResponse, error) {
 	})
 }
 
-// SetRole implements api.Nodes.
+// SetRole implements NodeService.
 func (b *Nodes) SetRole(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetRoleRequest,
-) error {
+	ctx context.Context, req *cerberusv1.SetRoleRequest,
+) (*cerberusv1.SetRoleResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
-		return err
+		return nil, err
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.SetRole(req))
-	return err
+	return &cerberusv1.SetRoleResponse{}, err
 }
 
-// Roles implements api.Nodes.
-func (b *Nodes) Roles(ctx context.Context) (*cerberusv1.ListRolesResponse, error) {
+// ListRoles implements NodeService.
+func (b *Nodes) ListRoles(
+	ctx context.Context, _ *cerberusv1.ListRolesRequest,
+) (*cerberusv1.ListRolesResponse, error) {
 	out := &cerberusv1.ListRolesResponse{}
 	err := b.read(ctx, func(v *state.View) error {
 		out.OpenToClients = v.Policy().OpenClients

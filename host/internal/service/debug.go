@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/api"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -21,7 +22,9 @@ const (
 )
 
 // Debug returns the backend of DebugService. diagnose collects the node's diagnostics.
-func (s *Service) Debug(diagnose func() (*cerberusv1.GetDiagnosticsResponse, error)) api.Debug {
+func (s *Service) Debug(
+	diagnose func() (*cerberusv1.GetDiagnosticsResponse, error),
+) cerberusv1connect.DebugServiceHandler {
 	return debugBackend{s.base, diagnose}
 }
 
@@ -51,20 +54,22 @@ func (b debugBackend) authorize(ctx context.Context, caller api.Caller, what str
 	return nil
 }
 
-// GetDiagnostics implements api.Debug.
+// GetDiagnostics implements DebugService.
 func (b debugBackend) GetDiagnostics(
-	ctx context.Context, caller api.Caller,
+	ctx context.Context, _ *cerberusv1.GetDiagnosticsRequest,
 ) (*cerberusv1.GetDiagnosticsResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.authorize(ctx, caller, "diagnostics"); err != nil {
 		return nil, err
 	}
 	return b.diagnose()
 }
 
-// GetProfile implements api.Debug.
+// GetProfile implements DebugService.
 func (b debugBackend) GetProfile(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetProfileRequest,
+	ctx context.Context, req *cerberusv1.GetProfileRequest,
 ) (*cerberusv1.GetProfileResponse, error) {
+	caller := api.CallerFrom(ctx)
 	err := b.authorize(ctx, caller, req.GetKind().String())
 	if err != nil {
 		return nil, err

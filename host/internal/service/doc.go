@@ -1,7 +1,7 @@
-// Package service implements the backends of the public API: tasks, blobs, Brains, libraries,
-// nodes, accounts and the network.
+// Package service implements the Connect services of the public API: tasks, blobs, Brains,
+// libraries, nodes, accounts and the network.
 //
-// [New] creates one backend for each service of package api. A backend first checks the state
+// [New] creates one backend for each service of the schema. A backend first checks the state
 // and rejects requests that cannot succeed, then proposes a command in the name of the client
 // that signed the call. refusal.go maps the errors of the node's components to API errors.
 // HTTP and signature verification are in packages api and identity.

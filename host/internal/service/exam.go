@@ -7,17 +7,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 type exams struct{ *base }
 
 // Exams returns the backend of ExamService.
-func (s *Service) Exams() api.Exams { return exams{s.base} }
+func (s *Service) Exams() cerberusv1connect.ExamServiceHandler { return exams{s.base} }
 
-// ListExams implements api.Exams.
+// ListExams implements ExamService.
 func (b exams) ListExams(
-	ctx context.Context, _ api.Caller, _ *cerberusv1.ListExamsRequest,
+	ctx context.Context, _ *cerberusv1.ListExamsRequest,
 ) (*cerberusv1.ListExamsResponse, error) {
 	out := &cerberusv1.ListExamsResponse{}
 	err := b.read(ctx, func(v *state.View) error {
@@ -40,18 +41,20 @@ func (b exams) ListExams(
 	return out, err
 }
 
-// RecordScore implements api.Exams.
+// RecordScore implements ExamService.
 func (b exams) RecordScore(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RecordScoreRequest,
+	ctx context.Context, req *cerberusv1.RecordScoreRequest,
 ) (*cerberusv1.RecordScoreResponse, error) {
+	caller := api.CallerFrom(ctx)
 	err := proposeChecked(ctx, b.base, caller, level.Exams, logcmd.RecordScore(req))
 	return &cerberusv1.RecordScoreResponse{}, err
 }
 
-// EndExam implements api.Exams.
+// EndExam implements ExamService.
 func (b exams) EndExam(
-	ctx context.Context, caller api.Caller, req *cerberusv1.EndExamRequest,
+	ctx context.Context, req *cerberusv1.EndExamRequest,
 ) (*cerberusv1.EndExamResponse, error) {
+	caller := api.CallerFrom(ctx)
 	err := proposeChecked(ctx, b.base, caller, level.Exams, logcmd.EndExam(req))
 	return &cerberusv1.EndExamResponse{}, err
 }

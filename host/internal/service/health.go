@@ -79,8 +79,9 @@ func (b *Nodes) SurveyHere() *cerberusv1.ClusterHealth {
 	return out.GetHealth()
 }
 
-// Survey implements api.Surveyor.
-func (b *Nodes) Survey(
+// surveyLatest lists the nodes with the cluster's risks, as they would be after removal if that is
+// not nil.
+func (b *Nodes) surveyLatest(
 	ctx context.Context, removal *cerberusv1.RemoveNodeRequest,
 ) (*cerberusv1.ListNodesResponse, error) {
 	heard := b.heard(ctx)

@@ -8,19 +8,21 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/internal/language"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 // Language answers LanguageService. It also frees the matrices of versions that leave service.
 type Language struct {
 	*base
+	cerberusv1connect.UnimplementedLanguageServiceHandler // for Talk; see [Language.ServeTalk]
 
 	server  *language.Server
 	brains  languageBrains
 	serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
 
-var _ api.Language = (*Language)(nil)
+var _ cerberusv1connect.LanguageServiceHandler = (*Language)(nil)
 
 // NewLanguage returns the backend of LanguageService. It sets the field Brains of the
 // configuration. The caller must close the backend after [Config.Serving] has ended.
@@ -30,10 +32,11 @@ func (s *Service) NewLanguage(cfg language.Config) *Language {
 	return &Language{base: s.base, server: language.New(cfg), brains: brains, serving: s.Tasks.serving}
 }
 
-// LoadMatrices implements api.Language.
+// LoadMatrices implements LanguageService.
 func (b *Language) LoadMatrices(
-	ctx context.Context, caller api.Caller, req *cerberusv1.LoadMatricesRequest,
+	ctx context.Context, req *cerberusv1.LoadMatricesRequest,
 ) (*cerberusv1.LoadMatricesResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -67,9 +70,9 @@ func (b *Language) LoadMatrices(
 	})
 }
 
-// Talk implements api.Language. A stopping node takes no new streams, and ends the others when it
-// stops serving.
-func (b *Language) Talk(ctx context.Context, stream api.Stream) error {
+// ServeTalk serves a stream of Talk. A stopping node takes no new streams, and ends the others when
+// it stops serving.
+func (b *Language) ServeTalk(ctx context.Context, stream api.Stream) error {
 	if b.Stopping.Load() {
 		return refusal(language.ErrClosed)
 	}

@@ -15,12 +15,13 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// RaiseLevel implements api.Nodes. Only the leader can do it: it learns which levels the other
+// RaiseLevel implements NodeService. Only the leader can do it: it learns which levels the other
 // members support. A member that is downgraded after its report receives nothing once the entry
 // exists; see raftstore.Config.OnLevel.
 func (b *Nodes) RaiseLevel(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RaiseLevelRequest,
+	ctx context.Context, req *cerberusv1.RaiseLevelRequest,
 ) (*cerberusv1.RaiseLevelResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -43,13 +44,14 @@ type Libraries struct {
 	shelf *shelf.Shelf
 }
 
-var _ api.Libraries = (*Libraries)(nil)
+var _ cerberusv1connect.LibraryServiceHandler = (*Libraries)(nil)
 
-// PublishLibrary implements api.Libraries: it holds the collection to its header, and proposes it
+// PublishLibrary implements LibraryService: it holds the collection to its header, and proposes it
 // in the caller's name.
 func (b *Libraries) PublishLibrary(
-	ctx context.Context, caller api.Caller, req *cerberusv1.PublishLibraryRequest,
+	ctx context.Context, req *cerberusv1.PublishLibraryRequest,
 ) (*cerberusv1.PublishLibraryResponse, error) {
+	caller := api.CallerFrom(ctx)
 	digest := abi.Digest(req.GetHeaderDigest())
 	err := b.read(ctx, func(v *state.View) error {
 		if !v.HasLibraries() {
@@ -145,19 +147,22 @@ func libraryRefusal(err error) error {
 	return refusal(err)
 }
 
-// RemoveLibrary implements api.Libraries.
+// RemoveLibrary implements LibraryService.
 func (b *Libraries) RemoveLibrary(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RemoveLibraryRequest,
-) error {
+	ctx context.Context, req *cerberusv1.RemoveLibraryRequest,
+) (*cerberusv1.RemoveLibraryResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
-		return err
+		return nil, err
 	}
 	_, err := proposeCall(ctx, b.base, caller, &raftlogv1.RemoveLibrary{Name: req.GetName()})
-	return libraryRefusal(err)
+	return &cerberusv1.RemoveLibraryResponse{}, libraryRefusal(err)
 }
 
-// ListLibraries implements api.Libraries.
-func (b *Libraries) ListLibraries(ctx context.Context) (*cerberusv1.ListLibrariesResponse, error) {
+// ListLibraries implements LibraryService.
+func (b *Libraries) ListLibraries(
+	ctx context.Context, _ *cerberusv1.ListLibrariesRequest,
+) (*cerberusv1.ListLibrariesResponse, error) {
 	out := &cerberusv1.ListLibrariesResponse{}
 	err := b.read(ctx, func(v *state.View) error {
 		for _, l := range v.Libraries() {
@@ -180,11 +185,12 @@ func protoLibrary(v *state.View, l *state.Library, e *state.Edition) *cerberusv1
 	return out
 }
 
-// GetLibrary implements api.Libraries. Its signature says that this node has made the hints itself:
-// clients use none that only one node vouches for.
+// GetLibrary implements LibraryService. Its signature says that this node has made the hints
+// itself: clients use none that only one node vouches for.
 func (b *Libraries) GetLibrary(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetLibraryRequest,
+	ctx context.Context, req *cerberusv1.GetLibraryRequest,
 ) (*cerberusv1.GetLibraryResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -222,11 +228,12 @@ func (b *Libraries) GetLibrary(
 	return out, nil
 }
 
-// Scan implements api.Libraries. Nothing of the call may be written anywhere: not to the log, not
+// Scan implements LibraryService. Nothing of the call may be written anywhere: not to the log, not
 // to a disk, and into no line of the node's own log.
 func (b *Libraries) Scan(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ScanRequest,
+	ctx context.Context, req *cerberusv1.ScanRequest,
 ) (*cerberusv1.ScanResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}

@@ -23,8 +23,14 @@ const handOverTimeout = 45 * time.Second
 // beats holds the latest heartbeat of each node.
 type beats = map[abi.Address]*peerv1.Beat
 
-// Members implements api.Nodes.
-func (b *Nodes) Members(ctx context.Context) (*cerberusv1.ListNodesResponse, error) {
+// ListNodes implements NodeService.
+func (b *Nodes) ListNodes(
+	ctx context.Context, req *cerberusv1.ListNodesRequest,
+) (*cerberusv1.ListNodesResponse, error) {
+	if req.GetSurvey() {
+		return b.surveyLatest(ctx, req.GetAfterRemoval())
+	}
+
 	out := &cerberusv1.ListNodesResponse{}
 	return out, b.read(ctx, b.lister(b.heard(ctx), out))
 }
@@ -95,33 +101,36 @@ func protoNode(v *state.View, n *state.Node) *cerberusv1.Node {
 	return out
 }
 
-// AddToken implements api.Nodes.
+// AddToken implements NodeService.
 func (b *Nodes) AddToken(
-	ctx context.Context, caller api.Caller, req *cerberusv1.AddTokenRequest,
-) error {
+	ctx context.Context, req *cerberusv1.AddTokenRequest,
+) (*cerberusv1.AddTokenResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
-		return err
+		return nil, err
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.AddToken(req, caller.ExpiryMS))
-	return err
+	return &cerberusv1.AddTokenResponse{}, err
 }
 
-// RemoveNode implements api.Nodes.
+// RemoveNode implements NodeService.
 func (b *Nodes) RemoveNode(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RemoveNodeRequest,
-) error {
+	ctx context.Context, req *cerberusv1.RemoveNodeRequest,
+) (*cerberusv1.RemoveNodeResponse, error) {
+	caller := api.CallerFrom(ctx)
 	// A node may remove itself.
 	if err := b.permit(ctx, caller, state.RoleNode, state.RoleAdmin); err != nil {
-		return err
+		return nil, err
 	}
 	if err := b.handOver(ctx, caller, req); err != nil {
-		return err
+		return nil, err
 	}
 	if b.expiredEarly(caller) {
-		return b.removeForRepair(ctx, caller, logcmd.RemoveNode(req))
+		err := b.removeForRepair(ctx, caller, logcmd.RemoveNode(req))
+		return &cerberusv1.RemoveNodeResponse{}, err
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.RemoveNode(req))
-	return err
+	return &cerberusv1.RemoveNodeResponse{}, err
 }
 
 // handOver saves the blobs that the removal of a live node would lose.
@@ -151,20 +160,21 @@ func (b *Nodes) handOver(
 	}
 }
 
-// TransferLeadership implements api.Nodes. Only the leader can do it: others pass the call on.
+// TransferLeadership implements NodeService. Only the leader can do it: others pass the call on.
 func (b *Nodes) TransferLeadership(
-	ctx context.Context, caller api.Caller, req *cerberusv1.TransferLeadershipRequest,
-) error {
+	ctx context.Context, req *cerberusv1.TransferLeadershipRequest,
+) (*cerberusv1.TransferLeadershipResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
-		return err
+		return nil, err
 	}
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
-		return err
+		return nil, err
 	}
 	var to abi.Address
 	if len(req.GetAddress()) > 0 {
 		if len(req.GetAddress()) != abi.AddressBytes {
-			return api.Refuse(api.InvalidArgument, "address", "%d bytes are not an address",
+			return nil, api.Refuse(api.InvalidArgument, "address", "%d bytes are not an address",
 				len(req.GetAddress()))
 		}
 		to = abi.Address(req.GetAddress())
@@ -173,12 +183,12 @@ func (b *Nodes) TransferLeadership(
 		if err := b.note(ctx, caller, &raftlogv1.NoteAction{
 			Action: raftlogv1.Action_ACTION_TRANSFER_LEADERSHIP, Subject: req.GetAddress(),
 		}); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	err := b.Raft.Members().Lead(ctx, to)
 	if errors.Is(err, raftstore.ErrMembership) {
-		return api.Refuse(api.UnknownNode, "address", "%s does not vote", to)
+		return nil, api.Refuse(api.UnknownNode, "address", "%s does not vote", to)
 	}
-	return refusal(err)
+	return &cerberusv1.TransferLeadershipResponse{}, refusal(err)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -20,9 +21,9 @@ type Network struct {
 	receipts *receipts.Store
 }
 
-var _ api.Network = (*Network)(nil)
+var _ cerberusv1connect.NetworkServiceHandler = (*Network)(nil)
 
-// GetNetwork implements api.Network.
+// GetNetwork implements NetworkService.
 func (b *Network) GetNetwork(
 	ctx context.Context, _ *cerberusv1.GetNetworkRequest,
 ) (*cerberusv1.GetNetworkResponse, error) {
@@ -70,15 +71,16 @@ func protoBooks(b state.Books) *cerberusv1.Books {
 // units writes an amount of micro-units as people read it.
 func units(micro uint64) string { return typed.Amount(micro).String() }
 
-// SetNetwork implements api.Network.
+// SetNetwork implements NetworkService.
 func (b *Network) SetNetwork(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetNetworkRequest,
-) error {
+	ctx context.Context, req *cerberusv1.SetNetworkRequest,
+) (*cerberusv1.SetNetworkResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permitNetwork(ctx, caller); err != nil {
-		return err
+		return nil, err
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.SetNetwork(req))
-	return err
+	return &cerberusv1.SetNetworkResponse{}, err
 }
 
 // permitNetwork refuses who is no admin, and clusters that have no units yet.
@@ -89,10 +91,11 @@ func (b *Network) permitNetwork(ctx context.Context, caller api.Caller) error {
 	return b.needLevel(ctx, level.Network)
 }
 
-// IssueUnits implements api.Network.
+// IssueUnits implements NetworkService.
 func (b *Network) IssueUnits(
-	ctx context.Context, caller api.Caller, req *cerberusv1.IssueUnitsRequest,
+	ctx context.Context, req *cerberusv1.IssueUnitsRequest,
 ) (*cerberusv1.IssueUnitsResponse, error) {
+	caller := api.CallerFrom(ctx)
 	cmd, err := logcmd.IssueUnits(req)
 	if err != nil {
 		return nil, api.Refuse(api.InvalidArgument, "amount", "%s", err)
@@ -108,10 +111,11 @@ func (b *Network) IssueUnits(
 	return &cerberusv1.IssueUnitsResponse{Receipt: number}, nil
 }
 
-// CorrectUnits implements api.Network.
+// CorrectUnits implements NetworkService.
 func (b *Network) CorrectUnits(
-	ctx context.Context, caller api.Caller, req *cerberusv1.CorrectUnitsRequest,
+	ctx context.Context, req *cerberusv1.CorrectUnitsRequest,
 ) (*cerberusv1.CorrectUnitsResponse, error) {
+	caller := api.CallerFrom(ctx)
 	cmd, err := logcmd.CorrectUnits(req)
 	if err != nil {
 		return nil, api.Refuse(api.InvalidArgument, "takings", "%s", err)

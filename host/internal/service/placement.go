@@ -60,10 +60,11 @@ func (b *Blobs) gather(
 	return out
 }
 
-// Placement implements api.Tasks.
-func (b *Tasks) Placement(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetPlacementRequest,
+// GetPlacement implements TaskService.
+func (b *Tasks) GetPlacement(
+	ctx context.Context, req *cerberusv1.GetPlacementRequest,
 ) (*cerberusv1.GetPlacementResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -81,11 +82,12 @@ func (b *Tasks) Placement(
 	return &cerberusv1.GetPlacementResponse{Holdings: b.blobs.gather(ctx, questions)}, nil
 }
 
-// RemoveTask implements api.Tasks. It returns deletion receipts: a node deletes the blobs that the
-// log has forgotten before it answers.
+// RemoveTask implements TaskService. It returns deletion receipts: a node deletes the blobs that
+// the log has forgotten before it answers.
 func (b *Tasks) RemoveTask(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RemoveTaskRequest,
+	ctx context.Context, req *cerberusv1.RemoveTaskRequest,
 ) (*cerberusv1.RemoveTaskResponse, error) {
+	caller := api.CallerFrom(ctx)
 	var questions []replica.Question
 	err := b.read(ctx, func(v *state.View) error {
 		t, err := find(v, caller, req.GetId())
@@ -115,10 +117,11 @@ func (b *Tasks) RemoveTask(
 	return &cerberusv1.RemoveTaskResponse{Holdings: b.blobs.gather(ctx, questions)}, nil
 }
 
-// RevokeBlob implements api.Blobs.
+// RevokeBlob implements BlobService.
 func (b *Blobs) RevokeBlob(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RevokeBlobRequest,
+	ctx context.Context, req *cerberusv1.RevokeBlobRequest,
 ) (*cerberusv1.RevokeBlobResponse, error) {
+	caller := api.CallerFrom(ctx)
 	d := abi.Digest(req.GetDigest())
 	question := replica.Question{Blob: d}
 	err := b.read(ctx, func(v *state.View) error {

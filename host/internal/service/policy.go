@@ -10,8 +10,10 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Policy implements api.Nodes.
-func (b *Nodes) Policy(ctx context.Context) (*cerberusv1.GetPolicyResponse, error) {
+// GetPolicy implements NodeService.
+func (b *Nodes) GetPolicy(
+	ctx context.Context, _ *cerberusv1.GetPolicyRequest,
+) (*cerberusv1.GetPolicyResponse, error) {
 	out := &cerberusv1.GetPolicyResponse{}
 	err := b.read(ctx, func(v *state.View) error {
 		out.Policy = protoPolicy(v.Policy())
@@ -20,10 +22,11 @@ func (b *Nodes) Policy(ctx context.Context) (*cerberusv1.GetPolicyResponse, erro
 	return out, err
 }
 
-// SetPolicy implements api.Nodes.
+// SetPolicy implements NodeService.
 func (b *Nodes) SetPolicy(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetPolicyRequest,
+	ctx context.Context, req *cerberusv1.SetPolicyRequest,
 ) (*cerberusv1.SetPolicyResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return nil, err
 	}
@@ -37,7 +40,7 @@ func (b *Nodes) SetPolicy(
 	if _, err := proposeFor(ctx, b.base, caller, cmd); err != nil {
 		return nil, err
 	}
-	now, err := b.Policy(ctx)
+	now, err := b.GetPolicy(ctx, &cerberusv1.GetPolicyRequest{})
 	return &cerberusv1.SetPolicyResponse{Policy: now.GetPolicy()}, err
 }
 

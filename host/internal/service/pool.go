@@ -14,19 +14,19 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// pools implements api.Pools.
-type pools struct {
+// Pools implements PoolService and WorkerService.
+type Pools struct {
 	*base
 
 	relay *pool.Relay
 }
 
 // Pools returns the backend of PoolService and WorkerService.
-func (s *Service) Pools(relay *pool.Relay) api.Pools { return pools{s.base, relay} }
+func (s *Service) Pools(relay *pool.Relay) Pools { return Pools{s.base, relay} }
 
-// ListPools implements api.Pools.
-func (b pools) ListPools(
-	ctx context.Context, _ api.Caller, req *cerberusv1.ListPoolsRequest,
+// ListPools implements PoolService.
+func (b Pools) ListPools(
+	ctx context.Context, req *cerberusv1.ListPoolsRequest,
 ) (*cerberusv1.ListPoolsResponse, error) {
 	out, brain, who := &cerberusv1.ListPoolsResponse{}, abi.BrainID(req.GetBrain()), req.GetAddress()
 	err := b.read(ctx, func(v *state.View) error {
@@ -48,10 +48,11 @@ func protoBrainMembers(m state.Members) *cerberusv1.BrainMembers {
 	return &cerberusv1.BrainMembers{Anyone: m.Anyone, Accounts: logbook.Addresses(m.Accounts)}
 }
 
-// SetPool implements api.Pools.
-func (b pools) SetPool(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetPoolRequest,
+// SetPool implements PoolService.
+func (b Pools) SetPool(
+	ctx context.Context, req *cerberusv1.SetPoolRequest,
 ) (*cerberusv1.SetPoolResponse, error) {
+	caller := api.CallerFrom(ctx)
 	cmd := logcmd.SetPool(req)
 	if cmd == nil {
 		return nil, api.Refuse(api.InvalidArgument, "bond", "%q is not an amount", req.GetBond())
@@ -59,10 +60,11 @@ func (b pools) SetPool(
 	return &cerberusv1.SetPoolResponse{}, proposeChecked(ctx, b.base, caller, level.Pools, cmd)
 }
 
-// SetPoolStake implements api.Pools.
-func (b pools) SetPoolStake(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetPoolStakeRequest,
+// SetPoolStake implements PoolService.
+func (b Pools) SetPoolStake(
+	ctx context.Context, req *cerberusv1.SetPoolStakeRequest,
 ) (*cerberusv1.SetPoolStakeResponse, error) {
+	caller := api.CallerFrom(ctx)
 	cmd := logcmd.SetPoolStake(req)
 	if cmd == nil {
 		return nil, api.Refuse(api.InvalidArgument, "stake", "%q is not an amount", req.GetStake())
@@ -70,18 +72,20 @@ func (b pools) SetPoolStake(
 	return &cerberusv1.SetPoolStakeResponse{}, proposeChecked(ctx, b.base, caller, level.Pools, cmd)
 }
 
-// SetBrainMembers implements api.Pools.
-func (b pools) SetBrainMembers(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetBrainMembersRequest,
+// SetBrainMembers implements PoolService.
+func (b Pools) SetBrainMembers(
+	ctx context.Context, req *cerberusv1.SetBrainMembersRequest,
 ) (*cerberusv1.SetBrainMembersResponse, error) {
+	caller := api.CallerFrom(ctx)
 	err := proposeChecked(ctx, b.base, caller, level.Pools, logcmd.SetBrainMembers(req))
 	return &cerberusv1.SetBrainMembersResponse{}, err
 }
 
-// Poll implements api.Pools.
-func (b pools) Poll(
-	ctx context.Context, caller api.Caller, req *cerberusv1.PollRequest,
+// Poll implements WorkerService.
+func (b Pools) Poll(
+	ctx context.Context, req *cerberusv1.PollRequest,
 ) (*cerberusv1.PollResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -89,10 +93,11 @@ func (b pools) Poll(
 	return resp, refusal(err)
 }
 
-// Fetch implements api.Pools.
-func (b pools) Fetch(
-	ctx context.Context, caller api.Caller, req *cerberusv1.FetchRequest,
+// Fetch implements WorkerService.
+func (b Pools) Fetch(
+	ctx context.Context, req *cerberusv1.FetchRequest,
 ) (*cerberusv1.FetchResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -100,10 +105,11 @@ func (b pools) Fetch(
 	return resp, refusal(err)
 }
 
-// Report implements api.Pools.
-func (b pools) Report(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ReportRequest,
+// Report implements WorkerService.
+func (b Pools) Report(
+	ctx context.Context, req *cerberusv1.ReportRequest,
 ) (*cerberusv1.ReportResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}

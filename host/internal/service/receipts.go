@@ -35,10 +35,11 @@ func (b *Accounts) viewer(ctx context.Context, caller api.Caller) (who abi.Addre
 	return who, err
 }
 
-// ListReceipts implements api.Accounts.
+// ListReceipts implements AccountService.
 func (b *Accounts) ListReceipts(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ListReceiptsRequest,
+	ctx context.Context, req *cerberusv1.ListReceiptsRequest,
 ) (*cerberusv1.ListReceiptsResponse, error) {
+	caller := api.CallerFrom(ctx)
 	f := receipts.Filter{
 		Brain: abi.BrainID(req.GetBrain()), FromMS: req.GetFromMs(), UntilMS: req.GetUntilMs(),
 	}
@@ -73,10 +74,11 @@ func (b *Accounts) ListReceipts(
 	return out, nil
 }
 
-// GetReceipt implements api.Accounts. A receipt that the caller may not see is not there.
+// GetReceipt implements AccountService. A receipt that the caller may not see is not there.
 func (b *Accounts) GetReceipt(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetReceiptRequest,
+	ctx context.Context, req *cerberusv1.GetReceiptRequest,
 ) (*cerberusv1.GetReceiptResponse, error) {
+	caller := api.CallerFrom(ctx)
 	viewer, err := b.viewer(ctx, caller)
 	if err != nil {
 		return nil, err
@@ -115,7 +117,7 @@ func (b *Accounts) GetReceipt(
 	return nil, refusal(err)
 }
 
-// GetCheckpoint implements api.Accounts.
+// GetCheckpoint implements AccountService.
 func (b *Accounts) GetCheckpoint(
 	ctx context.Context, req *cerberusv1.GetCheckpointRequest,
 ) (*cerberusv1.GetCheckpointResponse, error) {
@@ -146,29 +148,31 @@ func (b *Accounts) GetCheckpoint(
 	return out, err
 }
 
-// SetBudget implements api.Accounts.
+// SetBudget implements AccountService.
 func (b *Accounts) SetBudget(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetBudgetRequest,
-) error {
+	ctx context.Context, req *cerberusv1.SetBudgetRequest,
+) (*cerberusv1.SetBudgetResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if _, err := addressOr("payer", req.GetPayer(), abi.Address{}); err != nil {
-		return err
+		return nil, err
 	}
 	if err := b.permitAdmin(ctx, caller); err != nil {
-		return err
+		return nil, err
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.SetBudget(req))
-	return err
+	return &cerberusv1.SetBudgetResponse{}, err
 }
 
-// EraseNames implements api.Accounts.
+// EraseNames implements AccountService.
 func (b *Accounts) EraseNames(
-	ctx context.Context, caller api.Caller, req *cerberusv1.EraseNamesRequest,
-) error {
+	ctx context.Context, req *cerberusv1.EraseNamesRequest,
+) (*cerberusv1.EraseNamesResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permitAdmin(ctx, caller); err != nil {
-		return err
+		return nil, err
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.EraseNames(req))
-	return err
+	return &cerberusv1.EraseNamesResponse{}, err
 }
 
 // permitAdmin refuses who is no admin, and clusters that have no receipts yet.

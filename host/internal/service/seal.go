@@ -14,11 +14,14 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 // Seals returns the backend of SealService.
-func (s *Service) Seals() api.Seals { return &seals{s.base, s.Libraries.shelf} }
+func (s *Service) Seals() cerberusv1connect.SealServiceHandler {
+	return &seals{s.base, s.Libraries.shelf}
+}
 
 type seals struct {
 	*base
@@ -26,10 +29,11 @@ type seals struct {
 	shelf *shelf.Shelf
 }
 
-// PublishSeal implements api.Seals.
+// PublishSeal implements SealService.
 func (b *seals) PublishSeal(
-	ctx context.Context, caller api.Caller, req *cerberusv1.PublishSealRequest,
+	ctx context.Context, req *cerberusv1.PublishSealRequest,
 ) (*cerberusv1.PublishSealResponse, error) {
+	caller := api.CallerFrom(ctx)
 	var cmd *raftlogv1.PublishSeal
 	var record *seal.Signed
 	err := b.read(ctx, func(v *state.View) (err error) {
@@ -99,10 +103,11 @@ func (b *seals) checkList(ctx context.Context, header abi.Digest, parts [][]byte
 	return refusal(b.shelf.ReadyList(ctx, header))
 }
 
-// RemoveSeal implements api.Seals.
+// RemoveSeal implements SealService.
 func (b *seals) RemoveSeal(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RemoveSealRequest,
-) error {
+	ctx context.Context, req *cerberusv1.RemoveSealRequest,
+) (*cerberusv1.RemoveSealResponse, error) {
+	caller := api.CallerFrom(ctx)
 	err := b.read(ctx, func(v *state.View) error {
 		if err := needSeals(v); err != nil {
 			return err
@@ -110,13 +115,13 @@ func (b *seals) RemoveSeal(
 		return need(v, caller, state.RoleAuthor)
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	_, err = proposeCall(ctx, b.base, caller, logcmd.RemoveSeal(req))
-	return libraryRefusal(err)
+	return &cerberusv1.RemoveSealResponse{}, libraryRefusal(err)
 }
 
-// GetSeal implements api.Seals.
+// GetSeal implements SealService.
 func (b *seals) GetSeal(
 	ctx context.Context, req *cerberusv1.GetSealRequest,
 ) (*cerberusv1.GetSealResponse, error) {
@@ -132,7 +137,7 @@ func (b *seals) GetSeal(
 	return out, err
 }
 
-// ListSeals implements api.Seals.
+// ListSeals implements SealService.
 func (b *seals) ListSeals(
 	ctx context.Context, req *cerberusv1.ListSealsRequest,
 ) (*cerberusv1.ListSealsResponse, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/internal/page"
 	"github.com/cerberus-host/cerberus/host/internal/receipts"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -27,7 +28,7 @@ var _ page.Source = statusPage{}
 
 // Status implements page.Source.
 func (p statusPage) Status(ctx context.Context) (page.Status, error) {
-	own, err := p.cluster.Status(ctx)
+	own, err := p.cluster.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
 	if err != nil {
 		return page.Status{}, err
 	}

@@ -18,11 +18,12 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 // Studies returns the backend of StudyService. A node calls it once.
-func (s *Service) Studies() api.Studies {
+func (s *Service) Studies() cerberusv1connect.StudyServiceHandler {
 	return &studies{base: s.base, blobs: s.Blobs, ballots: ballot.NewVerifier()}
 }
 
@@ -41,81 +42,94 @@ type studyUpload struct {
 	party abi.Address
 }
 
-// OpenStudy implements api.Studies.
+// OpenStudy implements StudyService.
 func (b *studies) OpenStudy(
-	ctx context.Context, caller api.Caller, req *cerberusv1.OpenStudyRequest,
-) error {
+	ctx context.Context, req *cerberusv1.OpenStudyRequest,
+) (*cerberusv1.OpenStudyResponse, error) {
+	caller := api.CallerFrom(ctx)
 	cmd, err := logcmd.OpenStudy(req)
 	if err != nil {
-		return api.Refuse(api.InvalidArgument, "", "%s", err)
+		return nil, api.Refuse(api.InvalidArgument, "", "%s", err)
 	}
 	if cmd.GetPay() > 0 {
 		cmd.OrderSignature = typed.Canonical(caller.Typed)
 	}
-	return proposeStep(ctx, b, caller, cmd)
+	err = proposeStep(ctx, b, caller, cmd)
+	return &cerberusv1.OpenStudyResponse{}, err
 }
 
-// EndorseStudy implements api.Studies.
+// EndorseStudy implements StudyService.
 func (b *studies) EndorseStudy(
-	ctx context.Context, caller api.Caller, req *cerberusv1.EndorseStudyRequest,
-) error {
+	ctx context.Context, req *cerberusv1.EndorseStudyRequest,
+) (*cerberusv1.EndorseStudyResponse, error) {
+	caller := api.CallerFrom(ctx)
 	cmd := logcmd.EndorseStudy(req)
 	if repeated, err := checkStep(ctx, b, caller, cmd); err != nil || repeated {
-		return err
+		return &cerberusv1.EndorseStudyResponse{}, err
 	}
 	if _, err := credential.ParsePolicy(req.GetPolicy()); err != nil {
-		return api.Refuse(api.InvalidArgument, "policy", "%s", err)
+		return nil, api.Refuse(api.InvalidArgument, "policy", "%s", err)
 	}
 	_, err := proposeFor(ctx, b.base, caller, cmd)
-	return err
+	return &cerberusv1.EndorseStudyResponse{}, err
 }
 
-// AcceptStudy implements api.Studies.
+// AcceptStudy implements StudyService.
 func (b *studies) AcceptStudy(
-	ctx context.Context, caller api.Caller, req *cerberusv1.AcceptStudyRequest,
-) error {
-	return proposeStep(ctx, b, caller, logcmd.AcceptStudy(req))
+	ctx context.Context, req *cerberusv1.AcceptStudyRequest,
+) (*cerberusv1.AcceptStudyResponse, error) {
+	caller := api.CallerFrom(ctx)
+	err := proposeStep(ctx, b, caller, logcmd.AcceptStudy(req))
+	return &cerberusv1.AcceptStudyResponse{}, err
 }
 
-// Withdraw implements api.Studies.
+// Withdraw implements StudyService.
 func (b *studies) Withdraw(
-	ctx context.Context, caller api.Caller, req *cerberusv1.WithdrawRequest,
-) error {
-	return proposeStep(ctx, b, caller, logcmd.Withdraw(req))
+	ctx context.Context, req *cerberusv1.WithdrawRequest,
+) (*cerberusv1.WithdrawResponse, error) {
+	caller := api.CallerFrom(ctx)
+	err := proposeStep(ctx, b, caller, logcmd.Withdraw(req))
+	return &cerberusv1.WithdrawResponse{}, err
 }
 
-// CheckStudy implements api.Studies.
+// CheckStudy implements StudyService.
 func (b *studies) CheckStudy(
-	ctx context.Context, caller api.Caller, req *cerberusv1.CheckStudyRequest,
-) error {
-	return proposeStep(ctx, b, caller, logcmd.CheckStudy(req))
+	ctx context.Context, req *cerberusv1.CheckStudyRequest,
+) (*cerberusv1.CheckStudyResponse, error) {
+	caller := api.CallerFrom(ctx)
+	err := proposeStep(ctx, b, caller, logcmd.CheckStudy(req))
+	return &cerberusv1.CheckStudyResponse{}, err
 }
 
-// EndStudy implements api.Studies.
+// EndStudy implements StudyService.
 func (b *studies) EndStudy(
-	ctx context.Context, caller api.Caller, req *cerberusv1.EndStudyRequest,
-) error {
-	return proposeStep(ctx, b, caller, logcmd.EndStudy(req))
+	ctx context.Context, req *cerberusv1.EndStudyRequest,
+) (*cerberusv1.EndStudyResponse, error) {
+	caller := api.CallerFrom(ctx)
+	err := proposeStep(ctx, b, caller, logcmd.EndStudy(req))
+	return &cerberusv1.EndStudyResponse{}, err
 }
 
-// Contribute implements api.Studies. It needs no role, so the cheap checks of the state come
+// Contribute implements StudyService. It needs no role, so the cheap checks of the state come
 // first, then the credential, and only then the disk and the log.
 func (b *studies) Contribute(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ContributeRequest,
-) error {
+	ctx context.Context, req *cerberusv1.ContributeRequest,
+) (*cerberusv1.ContributeResponse, error) {
+	caller := api.CallerFrom(ctx)
 	done, err := b.beginUpload(req.GetStudy(), caller)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer done()
 	cmd := logcmd.Contribute(caller.Address, req)
 	if repeated, err := checkStep(ctx, b, caller, cmd); err != nil || repeated {
-		return err
+		return &cerberusv1.ContributeResponse{}, err
 	}
 	if err := b.verifyBallot(ctx, caller, req); err != nil {
-		return err
+		return nil, err
 	}
-	return publishStep(ctx, b, caller, cmd, cmd.GetBlob(), req.GetData())
+	err = publishStep(ctx, b, caller, cmd, cmd.GetBlob(), req.GetData())
+	return &cerberusv1.ContributeResponse{}, err
 }
 
 // verifyBallot refuses a contribution to a study of people unless its credential is valid. The
@@ -145,20 +159,22 @@ func (b *studies) verifyBallot(
 	return err
 }
 
-// GiveShare implements api.Studies.
+// GiveShare implements StudyService.
 func (b *studies) GiveShare(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GiveShareRequest,
-) error {
+	ctx context.Context, req *cerberusv1.GiveShareRequest,
+) (*cerberusv1.GiveShareResponse, error) {
+	caller := api.CallerFrom(ctx)
 	done, err := b.beginUpload(req.GetStudy(), caller)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer done()
 	cmd := logcmd.GiveShare(caller.Address, req)
 	if repeated, err := checkStep(ctx, b, caller, cmd); err != nil || repeated {
-		return err
+		return &cerberusv1.GiveShareResponse{}, err
 	}
-	return publishStep(ctx, b, caller, cmd, cmd.GetBlob(), req.GetData())
+	err = publishStep(ctx, b, caller, cmd, cmd.GetBlob(), req.GetData())
+	return &cerberusv1.GiveShareResponse{}, err
 }
 
 // beginUpload admits one upload of a party to a study at a time. Otherwise many different blobs

@@ -26,10 +26,11 @@ const (
 	studyReadsAtOnce = 16
 )
 
-// ListStudies implements api.Studies.
+// ListStudies implements StudyService.
 func (b *studies) ListStudies(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ListStudiesRequest,
+	ctx context.Context, req *cerberusv1.ListStudiesRequest,
 ) (*cerberusv1.ListStudiesResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -57,10 +58,11 @@ func (b *studies) ListStudies(
 	return out, nil
 }
 
-// GetStudy implements api.Studies.
+// GetStudy implements StudyService.
 func (b *studies) GetStudy(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetStudyRequest,
+	ctx context.Context, req *cerberusv1.GetStudyRequest,
 ) (out *cerberusv1.GetStudyResponse, err error) {
+	caller := api.CallerFrom(ctx)
 	err = b.viewStudy(ctx, caller, req.GetStudy(), func(v *state.View, s *state.Study) error {
 		out = protoStudySteps(s, b.Time().UnixMilli())
 		if own, ok := v.Contribution(s.Study, caller.Address); ok {
@@ -71,10 +73,11 @@ func (b *studies) GetStudy(
 	return out, err
 }
 
-// ListContributions implements api.Studies.
+// ListContributions implements StudyService.
 func (b *studies) ListContributions(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ListContributionsRequest,
+	ctx context.Context, req *cerberusv1.ListContributionsRequest,
 ) (out *cerberusv1.ListContributionsResponse, err error) {
+	caller := api.CallerFrom(ctx)
 	err = b.viewStudy(ctx, caller, req.GetStudy(), func(v *state.View, s *state.Study) (err error) {
 		if req.GetWithData() && !s.MayRead(caller.Address) {
 			return notReader(s)
@@ -135,10 +138,11 @@ func (b *studies) addBlobs(ctx context.Context, list []*cerberusv1.Contribution)
 	return context.Cause(ctx)
 }
 
-// ReadStudyBlob implements api.Studies.
+// ReadStudyBlob implements StudyService.
 func (b *studies) ReadStudyBlob(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ReadStudyBlobRequest,
+	ctx context.Context, req *cerberusv1.ReadStudyBlobRequest,
 ) (*cerberusv1.ReadStudyBlobResponse, error) {
+	caller := api.CallerFrom(ctx)
 	digest := abi.Digest(req.GetDigest())
 	err := b.viewStudy(ctx, caller, req.GetStudy(), func(v *state.View, s *state.Study) error {
 		if !s.MayRead(caller.Address) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/host/api"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -23,10 +22,9 @@ const (
 	summaryProseBytesMax = 512
 )
 
-var _ api.Catalogue = (*Brains)(nil)
-
-// ListSummaries implements api.Catalogue. A module is read for the first listing only.
-func (b *Brains) ListSummaries(ctx context.Context) (*cerberusv1.ListBrainsResponse, error) {
+// listSummaries lists the active Brains with their summaries. A module is read for the first
+// listing only.
+func (b *Brains) listSummaries(ctx context.Context) (*cerberusv1.ListBrainsResponse, error) {
 	out := &cerberusv1.ListBrainsResponse{}
 	err := b.read(ctx, func(v *state.View) error {
 		for _, brain := range v.Brains() {

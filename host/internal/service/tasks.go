@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"connectrpc.com/connect"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
@@ -17,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -43,13 +46,14 @@ type Tasks struct {
 	serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
 
-var _ api.Tasks = (*Tasks)(nil)
+var _ cerberusv1connect.TaskServiceHandler = (*Tasks)(nil)
 
-// SubmitTask implements api.Tasks. It refuses invalid inputs and keys before the task is queued;
+// SubmitTask implements TaskService. It refuses invalid inputs and keys before the task is queued;
 // the state machine validates the rest.
 func (b *Tasks) SubmitTask(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SubmitTaskRequest,
+	ctx context.Context, req *cerberusv1.SubmitTaskRequest,
 ) (*cerberusv1.SubmitTaskResponse, error) {
+	caller := api.CallerFrom(ctx)
 	cmd, err := b.submission(caller, req)
 	if err == nil {
 		err = b.knownFields(ctx, cmd)
@@ -319,10 +323,11 @@ func find(v *state.View, caller api.Caller, id []byte) (state.Task, error) {
 	return t, nil
 }
 
-// GetTask implements api.Tasks.
+// GetTask implements TaskService.
 func (b *Tasks) GetTask(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetTaskRequest,
+	ctx context.Context, req *cerberusv1.GetTaskRequest,
 ) (*cerberusv1.GetTaskResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
@@ -337,18 +342,21 @@ func (b *Tasks) GetTask(
 	return out, err
 }
 
-// WatchTask implements api.Tasks.
+// WatchTask implements TaskService.
 func (b *Tasks) WatchTask(
-	ctx context.Context, caller api.Caller, req *cerberusv1.WatchTaskRequest,
-	send func(*cerberusv1.Task) error,
+	ctx context.Context, req *cerberusv1.WatchTaskRequest,
+	stream *connect.ServerStream[cerberusv1.WatchTaskResponse],
 ) error {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(b.serving, cancel)()
-	err := b.watch(ctx, caller, req, send)
+	err := b.watch(ctx, caller, req, func(t *cerberusv1.Task) error {
+		return stream.Send(&cerberusv1.WatchTaskResponse{Task: t})
+	})
 	if b.serving.Err() != nil {
 		return api.Refuse(api.NotReady, "", "the node is stopping")
 	}
@@ -442,26 +450,28 @@ func (b *Tasks) awaitChange(
 	}
 }
 
-// CancelTask implements api.Tasks.
+// CancelTask implements TaskService.
 func (b *Tasks) CancelTask(
-	ctx context.Context, caller api.Caller, req *cerberusv1.CancelTaskRequest,
-) error {
+	ctx context.Context, req *cerberusv1.CancelTaskRequest,
+) (*cerberusv1.CancelTaskResponse, error) {
+	caller := api.CallerFrom(ctx)
 	err := b.read(ctx, func(v *state.View) error {
 		_, err := find(v, caller, req.GetId())
 		return err
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	_, err = proposeFor(ctx, b.base, caller, &raftlogv1.CancelTask{TaskId: req.GetId()})
-	return err
+	return &cerberusv1.CancelTaskResponse{}, err
 }
 
-// ConfirmTasks implements api.Tasks. Below the level that knows it, the cluster keeps every task
+// ConfirmTasks implements TaskService. Below the level that knows it, the cluster keeps every task
 // for the same time.
 func (b *Tasks) ConfirmTasks(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ConfirmTasksRequest,
-) error {
+	ctx context.Context, req *cerberusv1.ConfirmTasksRequest,
+) (*cerberusv1.ConfirmTasksResponse, error) {
+	caller := api.CallerFrom(ctx)
 	known := false
 	err := b.read(ctx, func(v *state.View) error {
 		known = v.Level() >= level.ResultConfirmation
@@ -474,16 +484,17 @@ func (b *Tasks) ConfirmTasks(
 		return api.Refuse(api.UnknownTask, "ids", "no such task of %s exists", caller.Address)
 	})
 	if err != nil || !known {
-		return err
+		return &cerberusv1.ConfirmTasksResponse{}, err
 	}
 	_, err = proposeFor(ctx, b.base, caller, &raftlogv1.ConfirmTasks{TaskIds: req.GetIds()})
-	return err
+	return &cerberusv1.ConfirmTasksResponse{}, err
 }
 
-// ListTasks implements api.Tasks: a client's own tasks, or for an admin all tasks.
+// ListTasks implements TaskService: a client's own tasks, or for an admin all tasks.
 func (b *Tasks) ListTasks(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ListTasksRequest,
+	ctx context.Context, req *cerberusv1.ListTasksRequest,
 ) (*cerberusv1.ListTasksResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}

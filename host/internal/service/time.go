@@ -14,11 +14,12 @@ import (
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// times implements api.Times.
+// times implements TimeService.
 type times struct {
 	*base
 
@@ -26,10 +27,14 @@ type times struct {
 }
 
 // Times returns the backend of TimeService.
-func (s *Service) Times(c *clock.Clock) api.Times { return times{s.base, c} }
+func (s *Service) Times(c *clock.Clock) cerberusv1connect.TimeServiceHandler {
+	return times{s.base, c}
+}
 
-// Time implements api.Times.
-func (b times) Time(ctx context.Context) (*cerberusv1.GetTimeResponse, error) {
+// GetTime implements TimeService.
+func (b times) GetTime(
+	ctx context.Context, _ *cerberusv1.GetTimeRequest,
+) (*cerberusv1.GetTimeResponse, error) {
 	s, self := b.clock.Status(), b.Self()
 	out := &cerberusv1.GetTimeResponse{
 		ClusterTimeMs: s.Time.UnixMilli(), ClockMs: s.Time.Add(s.Offset).UnixMilli(),
@@ -58,10 +63,12 @@ func protoBans(v *state.View) (list []*cerberusv1.Ban) {
 	return list
 }
 
-// SetTime implements api.Times. Only the leader can do it, because the command depends on its log.
+// SetTime implements TimeService. Only the leader can do it, because the command depends on
+// its log.
 func (b times) SetTime(
-	ctx context.Context, caller api.Caller, req *cerberusv1.SetTimeRequest,
+	ctx context.Context, req *cerberusv1.SetTimeRequest,
 ) (*cerberusv1.SetTimeResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return nil, err
 	}
@@ -93,10 +100,11 @@ func (b times) SetTime(
 	return &cerberusv1.SetTimeResponse{Changed: true, RefusedUntilMs: cmd.GetForgottenMs()}, nil
 }
 
-// LiftBan implements api.Times.
+// LiftBan implements TimeService.
 func (b times) LiftBan(
-	ctx context.Context, caller api.Caller, req *cerberusv1.LiftBanRequest,
+	ctx context.Context, req *cerberusv1.LiftBanRequest,
 ) (*cerberusv1.LiftBanResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return nil, err
 	}

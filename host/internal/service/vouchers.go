@@ -6,10 +6,11 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // Vouchers returns the backend of VoucherService for a node's sessions.
-func (s *Service) Vouchers(sessions *voucher.Book) api.Vouchers {
+func (s *Service) Vouchers(sessions *voucher.Book) cerberusv1connect.VoucherServiceHandler {
 	return &vouchers{s.base, sessions}
 }
 
@@ -19,10 +20,11 @@ type vouchers struct {
 	sessions *voucher.Book
 }
 
-// Pay implements api.Vouchers.
+// Pay implements VoucherService.
 func (b *vouchers) Pay(
-	ctx context.Context, caller api.Caller, req *cerberusv1.PayRequest,
+	ctx context.Context, req *cerberusv1.PayRequest,
 ) (*cerberusv1.PayResponse, error) {
+	caller := api.CallerFrom(ctx)
 	// A replayed call would reveal the session's token.
 	if err := b.once(caller); err != nil {
 		return nil, err
@@ -33,10 +35,11 @@ func (b *vouchers) Pay(
 	return resp, refusal(err)
 }
 
-// CloseSession implements api.Vouchers.
+// CloseSession implements VoucherService.
 func (b *vouchers) CloseSession(
-	ctx context.Context, caller api.Caller, req *cerberusv1.CloseSessionRequest,
+	ctx context.Context, req *cerberusv1.CloseSessionRequest,
 ) (*cerberusv1.CloseSessionResponse, error) {
+	caller := api.CallerFrom(ctx)
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	resp, err := b.sessions.Close(ctx, caller.Address, req)

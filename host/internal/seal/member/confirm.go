@@ -12,10 +12,11 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// ConfirmSeal implements api.Member. Once it has returned, no call of an older seal is counted.
+// ConfirmSeal implements MemberService. Once it has returned, no call of an older seal is counted.
 func (m *Member) ConfirmSeal(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ConfirmSealRequest,
+	ctx context.Context, req *cerberusv1.ConfirmSealRequest,
 ) (*cerberusv1.ConfirmSealResponse, error) {
+	caller := api.CallerFrom(ctx)
 	e, _, err := m.find(ctx, caller, req.GetCall())
 	if r, ok := errors.AsType[*api.Error](err); ok && r.Reason == api.SealExpired &&
 		req.GetReportOnly() {

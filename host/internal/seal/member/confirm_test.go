@@ -26,7 +26,7 @@ func TestReportCoversReplacedSecrets(t *testing.T) {
 	w.wait(50 * 24 * time.Hour)
 	m = w.kill(m)
 	req := &cerberusv1.ConfirmSealRequest{Call: callOf(m, s), ReportOnly: true}
-	resp, err := m.ConfirmSeal(t.Context(), w.caller(s.Author), req)
+	resp, err := m.ConfirmSeal(w.as(t.Context(), s.Author), req)
 	if err != nil || len(resp.GetSeals()) != 2 || resp.GetQuotas()[1].GetQuestions() != 20 ||
 		resp.GetCounts()[1].GetQuestions() != 8 || resp.GetTotals()[1].GetQuestions() != 14 {
 		t.Fatalf("the report is %v, %v", resp, err)
@@ -35,12 +35,12 @@ func TestReportCoversReplacedSecrets(t *testing.T) {
 		!s.Reported(self, allow(20), signature) || s.Reported(self, allow(21), signature) {
 		t.Error("the signature is not that of these quotas")
 	}
-	_, err = m.ConfirmSeal(t.Context(), w.caller(alice()), req)
+	_, err = m.ConfirmSeal(w.as(t.Context(), alice()), req)
 	if reasonOf(err) != api.PermissionDenied {
 		t.Errorf("a client's request ends with %v", err)
 	}
 	req.ReportOnly = false
-	if _, err = m.ConfirmSeal(t.Context(), w.caller(s.Author), req); reasonOf(err) != api.SealExpired {
+	if _, err = m.ConfirmSeal(w.as(t.Context(), s.Author), req); reasonOf(err) != api.SealExpired {
 		t.Errorf("confirming an expired seal ends with %v", err)
 	}
 }

@@ -158,11 +158,11 @@ func TestStrangersShareThePool(t *testing.T) {
 	w.expectLeft(m, s, alice(), 2)
 
 	confirm := &cerberusv1.ConfirmSealRequest{Call: callOf(m, s)}
-	if _, err := m.ConfirmSeal(t.Context(), w.caller(alice()), confirm); reasonOf(err) !=
+	if _, err := m.ConfirmSeal(w.as(t.Context(), alice()), confirm); reasonOf(err) !=
 		api.PermissionDenied {
 		t.Errorf("another account than the author reads the counts: %v", err)
 	}
-	resp, err := m.ConfirmSeal(t.Context(), w.caller(w.author.Address()), confirm)
+	resp, err := m.ConfirmSeal(w.as(t.Context(), w.author.Address()), confirm)
 	counts := resp.GetCounts()
 	if err != nil || !s.Confirmed(m.cfg.Key.Address(), resp.GetSignature()) || len(counts) != 2 ||
 		counts[0].GetAccount() != nil || counts[0].GetQuestions() != 3 || counts[1].GetQuestions() != 9 {

@@ -10,10 +10,11 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Evaluate implements api.Member. It evaluates all keys of the call or none.
+// Evaluate implements MemberService. It evaluates all keys of the call or none.
 func (m *Member) Evaluate(
-	ctx context.Context, caller api.Caller, req *cerberusv1.EvaluateRequest,
+	ctx context.Context, req *cerberusv1.EvaluateRequest,
 ) (*cerberusv1.EvaluateResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := m.checkReplay(caller); err != nil {
 		return nil, err
 	}

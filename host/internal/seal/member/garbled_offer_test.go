@@ -1,6 +1,7 @@
 package member
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -63,7 +64,7 @@ func TestConfirmationCompilesOnlyGarbledProgram(t *testing.T) {
 		w.setMemory(memory)
 		m := w.members[0]
 		confirm := &cerberusv1.ConfirmSealRequest{Call: callOf(m, w.seal)}
-		must(m.ConfirmSeal(t.Context(), w.caller(w.seal.Author), confirm))
+		must(m.ConfirmSeal(w.as(t.Context(), w.seal.Author), confirm))
 		m.runs.running.Wait()
 
 		b := must(m.brainOf(t.Context(), m.loaded[0].open))
@@ -73,6 +74,7 @@ func TestConfirmationCompilesOnlyGarbledProgram(t *testing.T) {
 
 		req, rows := w.hide(5)
 		w.score(rows[0], 5, must(w.run(0, w.seal, req)).GetAnswer())
-		w.expectRefusal("a CKKS row without inputs", &cerberusv1.RunRequest{}, ckks)
+		wrong := &cerberusv1.RunRequest{Inputs: slices.Repeat(enclose([]byte("x")), 2)}
+		w.expectRefusal("a CKKS row with an input too many", wrong, ckks)
 	}
 }

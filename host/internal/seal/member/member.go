@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 const (
@@ -124,7 +125,7 @@ type Member struct {
 	unserved []*cerberusv1.RefusedSeal
 }
 
-var _ api.Member = (*Member)(nil)
+var _ cerberusv1connect.MemberServiceHandler = (*Member)(nil)
 
 // Open returns the node's Member, which the caller must close. If there are authors, it disables
 // core dumps for the process, and opens or creates the seal key.
@@ -205,10 +206,11 @@ func (m *Member) Stats() Stats {
 	return stats
 }
 
-// GetRecipient implements api.Member.
+// GetRecipient implements MemberService.
 func (m *Member) GetRecipient(
-	_ context.Context, caller api.Caller,
+	ctx context.Context, _ *cerberusv1.GetRecipientRequest,
 ) (*cerberusv1.GetRecipientResponse, error) {
+	caller := api.CallerFrom(ctx)
 	if err := m.checkAuthor(caller.Address); err != nil {
 		return nil, err
 	}
@@ -228,10 +230,11 @@ func (m *Member) checkAuthor(author abi.Address) error {
 	}
 }
 
-// GetQuota implements api.Member.
+// GetQuota implements MemberService.
 func (m *Member) GetQuota(
-	ctx context.Context, caller api.Caller, req *cerberusv1.GetQuotaRequest,
+	ctx context.Context, req *cerberusv1.GetQuotaRequest,
 ) (*cerberusv1.GetQuotaResponse, error) {
+	caller := api.CallerFrom(ctx)
 	e, listing, err := m.find(ctx, caller, req.GetCall())
 	if err != nil {
 		return nil, err

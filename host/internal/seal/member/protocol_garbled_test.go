@@ -141,7 +141,7 @@ func (w *garbledWorld) cosign(req *cerberusv1.RunRequest, first *cerberusv1.RunR
 func (w *garbledWorld) offer() *cerberusv1.GetQuotaResponse {
 	m := w.members[0]
 	req := &cerberusv1.GetQuotaRequest{Call: callOf(m, w.seal)}
-	return must(m.GetQuota(w.t.Context(), w.caller(alice()), req))
+	return must(m.GetQuota(w.as(w.t.Context(), alice()), req))
 }
 
 // expectRefusal checks that the first member refuses a request, and keeps no count or memory.

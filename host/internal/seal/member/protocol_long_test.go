@@ -77,7 +77,7 @@ func TestLongBlock(t *testing.T) {
 	}
 	m := w.members[0]
 	w.listings["trees"] = Listing{Record: s.Text(), BlobBytesLeft: 1 << 30}
-	quota := must(m.GetQuota(t.Context(), w.caller(alice()),
+	quota := must(m.GetQuota(w.as(t.Context(), alice()),
 		&cerberusv1.GetQuotaRequest{Call: callOf(m, s)}))
 	if !quota.GetLongBlocks() || !strings.Contains(quota.GetLongRefusal(), "disk space") {
 		t.Errorf("with a full disk: %v", quota)

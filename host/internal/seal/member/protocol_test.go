@@ -2,6 +2,7 @@ package member
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/host/api"
@@ -10,7 +11,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// No request has inputs, so each case also shows that its refusal precedes that of the inputs.
+// Each request has an input too many, so each case also shows that its refusal precedes that
+// of the inputs.
 func TestRequestChoosesProtocol(t *testing.T) {
 	w := newBrainWorld(t)
 	withoutRow := func(b *blindtest.Brain) { b.Face = nil }
@@ -36,12 +38,21 @@ func TestRequestChoosesProtocol(t *testing.T) {
 			s = blocksOnly
 		}
 
-		_, err := w.run(0, s, &cerberusv1.RunRequest{Rows: c.rows, LongBlock: c.long})
+		inputs := slices.Repeat(enclose([]byte("x")), 2)
+		_, err := w.run(0, s, &cerberusv1.RunRequest{Inputs: inputs, Rows: c.rows, LongBlock: c.long})
 		refusal, ok := errors.AsType[*api.Error](err)
 		if !ok || refusal.Message != c.want {
 			t.Errorf("%+v: got %v", c, err)
 		}
 		w.expectLeft(w.members[0], s, alice(), 500)
+	}
+}
+
+func TestRunNeedsInputsOrARun(t *testing.T) {
+	w := newWorld(t, 1)
+	_, err := w.members[0].Run(w.as(t.Context(), alice()), &cerberusv1.RunRequest{})
+	if reasonOf(err) != api.InvalidArgument {
+		t.Errorf("got %v, want invalid_argument", err)
 	}
 }
 

@@ -28,8 +28,14 @@ func isPending(ctx context.Context) bool { return errors.Is(context.Cause(ctx), 
 // Run answers a query to a sealed Brain and signs the answer, or returns only the signature. Once
 // admitted, the work continues if the caller hangs up, and a repetition or a poll joins it.
 func (m *Member) Run(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
+	ctx context.Context, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
+	if len(req.GetInputs()) == 0 && len(req.GetRun()) == 0 {
+		return nil, api.Refuse(api.InvalidArgument, "inputs",
+			"a call needs at least one input, or a run to poll")
+	}
+
+	caller := api.CallerFrom(ctx)
 	if err := m.checkReplay(caller); err != nil {
 		return nil, err
 	}

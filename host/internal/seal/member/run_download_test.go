@@ -128,10 +128,10 @@ type loopback struct {
 }
 
 func (l *loopback) Run(
-	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
+	ctx context.Context, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
 	defer l.skew.Store(l.writeSkew.Load())
-	return l.Member.Run(ctx, caller, req)
+	return l.Member.Run(ctx, req)
 }
 
 func newLoopback(w *garbledWorld, http2 bool) *loopback {

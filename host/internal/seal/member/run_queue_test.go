@@ -137,9 +137,9 @@ func TestTooLittleMemoryIsNamedFirst(t *testing.T) {
 		f.Cost = face.Cost{Megabytes: 100, Steps: 1}
 	}), 2)
 	m, ctx := w.members[0], t.Context()
-	_, confirm := m.ConfirmSeal(ctx, w.caller(s.Author),
+	_, confirm := m.ConfirmSeal(w.as(ctx, s.Author),
 		&cerberusv1.ConfirmSealRequest{Call: callOf(m, s)})
-	_, quota := m.GetQuota(ctx, w.caller(alice()), &cerberusv1.GetQuotaRequest{Call: callOf(m, s)})
+	_, quota := m.GetQuota(w.as(ctx, alice()), &cerberusv1.GetQuotaRequest{Call: callOf(m, s)})
 	if strings.Count(fmt.Sprint(confirm, quota), "too little memory") != 2 {
 		t.Errorf("got %v and %v", confirm, quota)
 	}

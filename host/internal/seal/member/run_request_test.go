@@ -66,14 +66,16 @@ func TestOnlyATableLearnsOfAMissingLeader(t *testing.T) {
 		return api.Refuse(api.NotReady, "", "no leader")
 	}}
 
-	req := &cerberusv1.RunRequest{Call: callOf(m, w.publish("a", allow(1))), WaitMs: 1, Redeem: true}
-	if _, err := m.Run(t.Context(), w.caller(alice()), req); reasonOf(err) != api.NotReady {
+	req := &cerberusv1.RunRequest{
+		Call: callOf(m, w.publish("a", allow(1))), Inputs: enclose([]byte("x")), WaitMs: 1, Redeem: true,
+	}
+	if _, err := m.Run(w.as(t.Context(), alice()), req); reasonOf(err) != api.NotReady {
 		t.Errorf("got %v, want not_ready", err)
 	}
 
 	req.Redeem = false
 	req.WaitMs = 600_000
-	if resp, err := m.Run(t.Context(), w.caller(alice()), req); !resp.GetPending() {
+	if resp, err := m.Run(w.as(t.Context(), alice()), req); !resp.GetPending() {
 		t.Errorf("an online call got %v, want a pending response", err)
 	}
 }
@@ -88,7 +90,7 @@ func TestPollIsChecked(t *testing.T) {
 	id := m.runs.stored[0].id
 	poll := func(account abi.Address, s *seal.Signed) (*cerberusv1.RunResponse, error) {
 		req := &cerberusv1.RunRequest{Call: callOf(m, s), Run: id[:], WaitMs: 600_000}
-		return m.Run(t.Context(), w.caller(account), req)
+		return m.Run(w.as(t.Context(), account), req)
 	}
 	expectUnknown := func(name string, account abi.Address, s *seal.Signed) {
 		if resp, err := poll(account, s); !resp.GetPending() || len(resp.GetRun()) > 0 {
@@ -141,12 +143,12 @@ func TestRepetitionIgnoresItsVoucher(t *testing.T) {
 	req.Call = callOf(m, s)
 	req.Call.Session = []byte("a")
 	req.Voucher = &cerberusv1.Voucher{Count: 1}
-	must(m.Run(t.Context(), w.caller(alice()), req))
+	must(m.Run(w.as(t.Context(), alice()), req))
 
 	clear(w.sessions)
 	restarted := w.kill(m)
 	restarted.runner = m.runner
-	_, err := restarted.Run(t.Context(), w.caller(alice()), req)
+	_, err := restarted.Run(w.as(t.Context(), alice()), req)
 	if err != nil || w.spent != order.Unit || len(w.restored) != 1 {
 		t.Errorf("spent %d, restored %q, error %v", w.spent/order.Unit, w.restored, err)
 	}

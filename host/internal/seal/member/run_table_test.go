@@ -31,7 +31,7 @@ func TestRunOutlivesItsCall(t *testing.T) {
 		return nil
 	}
 	req.Call = callOf(m, s)
-	if _, err := m.Run(ctx, w.caller(alice()), req); !errors.Is(err, context.Canceled) {
+	if _, err := m.Run(w.as(ctx, alice()), req); !errors.Is(err, context.Canceled) {
 		t.Errorf("after hanging up: %v", err)
 	}
 	poll := proto.CloneOf(req)
@@ -55,7 +55,7 @@ func TestStoredAnswerIsThePayers(t *testing.T) {
 	signed.SignatureOnly = true
 	must(w.run(0, s, answered))
 	must(w.run(0, s, signed))
-	_, err := m.Run(t.Context(), w.caller(abi.Address{0xb}), answered)
+	_, err := m.Run(w.as(t.Context(), abi.Address{0xb}), answered)
 	if reasonOf(err) != api.QuotaUsedUp {
 		t.Errorf("another account: %v", err)
 	}
@@ -122,7 +122,7 @@ func TestUnpaidCompilationsAreCounted(t *testing.T) {
 		m.runs.running.Wait()
 		m.Shrink()
 
-		if _, err := m.Run(t.Context(), w.caller(alice()), req); reasonOf(err) != api.SessionSpent {
+		if _, err := m.Run(w.as(t.Context(), alice()), req); reasonOf(err) != api.SessionSpent {
 			t.Fatal(err)
 		}
 	}

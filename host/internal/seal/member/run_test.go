@@ -168,7 +168,7 @@ func (w *brainWorld) run(
 	member int, s *seal.Signed, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
 	req.Call = callOf(w.members[member], s)
-	return w.members[member].Run(w.t.Context(), w.caller(alice()), req)
+	return w.members[member].Run(w.as(w.t.Context(), alice()), req)
 }
 
 func TestRunAnswersOrSigns(t *testing.T) {

@@ -65,7 +65,7 @@ func TestUnnamedAuthorsAreRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 2)
 	m := w.members[0]
-	resp, err := m.GetRecipient(t.Context(), w.caller(w.author.Address()))
+	resp, err := m.GetRecipient(w.as(t.Context(), w.author.Address()), nil)
 	recipient := seal.Recipient{
 		Member: m.cfg.Key.Address(), Text: resp.GetRecipient(), Signature: resp.GetSignature(),
 	}
@@ -82,7 +82,7 @@ func TestUnnamedAuthorsAreRefused(t *testing.T) {
 	s := w.publish("watch", allow(9))
 	for _, m := range []*Member{m, w.open(cfg)} {
 		w.ask(m, s, alice(), 1, api.NotAMember)
-		if _, err := m.GetRecipient(t.Context(), w.caller(s.Author)); reasonOf(err) != api.NotAMember {
+		if _, err := m.GetRecipient(w.as(t.Context(), s.Author), nil); reasonOf(err) != api.NotAMember {
 			t.Errorf("an unnamed author gets a recipient: %v", err)
 		}
 	}
@@ -200,7 +200,7 @@ func TestRefusalsRevealNoSecret(t *testing.T) {
 		fmt.Fprintf(&said, "%#v\n", err)
 	}
 	forged := w.list(resign(t, s, w.author, "name watch", "name other"))
-	_, err := m.Evaluate(t.Context(), w.caller(alice()), w.request(m, forged, 1))
+	_, err := m.Evaluate(w.as(t.Context(), alice()), w.request(m, forged, 1))
 	fmt.Fprintf(&said, "%#v\n%s", err, &w.log)
 	file, err := os.ReadFile(m.store.db.Path())
 	if err != nil || bytes.Contains(file, w.key.Bytes()) {

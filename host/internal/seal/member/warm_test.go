@@ -15,7 +15,7 @@ func TestConfirmationCompilesIfThereIsRoom(t *testing.T) {
 		cfg := m.runner.RunConfig
 		cfg.MemoryBytes = brain.Face.Cost.Megabytes*1e6 + int64(i)<<30
 		m.runner = newRunner(cfg, w.now, m.cfg.Log)
-		must(m.ConfirmSeal(t.Context(), w.caller(s.Author),
+		must(m.ConfirmSeal(w.as(t.Context(), s.Author),
 			&cerberusv1.ConfirmSealRequest{Call: callOf(m, s)}))
 		if m.runs.running.Wait(); m.runner.programs.Bytes() > 0 != (i == 1) {
 			t.Errorf("with %d GiB to spare, the Plans take %d bytes", i, m.runner.programs.Bytes())

@@ -237,6 +237,11 @@ func (w *world) caller(account abi.Address) api.Caller {
 	return api.Caller{Address: account, ExpiryMS: w.now().Add(5 * time.Minute).UnixMilli()}
 }
 
+// as returns the context of a call that an account has signed.
+func (w *world) as(ctx context.Context, account abi.Address) context.Context {
+	return api.WithCaller(ctx, w.caller(account))
+}
+
 func callOf(m *Member, s *seal.Signed) *cerberusv1.SealCall {
 	digest, member := s.Digest(), m.cfg.Key.Address()
 	return &cerberusv1.SealCall{Name: s.Name, SealDigest: digest[:], Member: member[:]}
@@ -258,7 +263,7 @@ func (w *world) request(m *Member, s *seal.Signed, keys int) *cerberusv1.Evaluat
 
 // send makes a call, and returns the reason of its refusal or "".
 func (w *world) send(m *Member, caller api.Caller, req *cerberusv1.EvaluateRequest) api.Reason {
-	resp, err := m.Evaluate(w.t.Context(), caller, req)
+	resp, err := m.Evaluate(api.WithCaller(w.t.Context(), caller), req)
 	if (err == nil) != (len(resp.GetElements()) > 0) {
 		w.t.Errorf("%d bytes were evaluated, and the error is %v", len(resp.GetElements()), err)
 	}
@@ -283,7 +288,7 @@ func (w *world) expect(
 // expectLeft checks the questions that an account has left at a member.
 func (w *world) expectLeft(m *Member, s *seal.Signed, account abi.Address, want uint64) {
 	w.t.Helper()
-	resp, err := m.GetQuota(w.t.Context(), w.caller(account),
+	resp, err := m.GetQuota(w.as(w.t.Context(), account),
 		&cerberusv1.GetQuotaRequest{Call: callOf(m, s)})
 	if err != nil || resp.GetQuestionsLeft() != want {
 		w.t.Errorf("%d questions are left, want %d; error %v", resp.GetQuestionsLeft(), want, err)
