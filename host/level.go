@@ -8,7 +8,19 @@ import (
 	"github.com/cerberus-host/cerberus/host/internal/logbook"
 	"github.com/cerberus-host/cerberus/host/port"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
 )
+
+// knownLevel returns the highest level that the node says to know.
+func (o *Options) knownLevel() uint32 { return state.Level - o.LevelsBehind }
+
+// oldestLevel returns the level that the programs of other nodes must know in every cluster.
+func (o *Options) oldestLevel() uint32 {
+	if o.AnyPeers {
+		return 0
+	}
+	return min(port.OldestLevel, o.knownLevel())
+}
 
 // beginLevel gives a new cluster the highest level that all its founders announced. If that fails
 // the cluster begins without: an operator can do it later.

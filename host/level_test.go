@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,12 +16,16 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/host/port"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 // older has a node pass for one of the level before.
 func older(o *host.Options) { o.LevelsBehind = 1 }
+
+// mixed lets a node work with those that pass for an older program.
+func mixed(o *host.Options) { o.AnyPeers = true }
 
 func current(o *host.Options) { o.LevelsBehind = 0 }
 
@@ -68,6 +73,7 @@ func raiseAtLeader(t *testing.T, c *hosttest.Cluster, from int) (uint32, error) 
 func TestUpgradingACluster(t *testing.T) {
 	t.Parallel() // it waits for most of its time
 	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
+		mixed(o)
 		if i == 2 {
 			older(o)
 		}
@@ -139,6 +145,7 @@ func TestOldProgramGetsNothing(t *testing.T) {
 	t.Parallel() // it waits for most of its time
 	const old = 2
 	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
+		mixed(o)
 		if i == old {
 			older(o)
 		}
@@ -191,7 +198,7 @@ func TestOldProgramGetsNothing(t *testing.T) {
 // TestJoiningWithAnOldProgram: the cluster does not take it, and the token is good for a new one.
 func TestJoiningWithAnOldProgram(t *testing.T) {
 	t.Parallel() // it waits for most of its time
-	c := hosttest.StartCluster(t, time.Now, 2, nil)
+	c := hosttest.StartCluster(t, time.Now, 2, func(_ int, o *host.Options) { mixed(o) })
 	c.Await("the founders' level", func() bool {
 		return statusOf(t, c.Node(0)).GetLevel() == state.Level
 	})
@@ -210,6 +217,58 @@ func TestJoiningWithAnOldProgram(t *testing.T) {
 	}
 	c.Stop(i)
 	c.Restart(i, current)
+}
+
+// obsolete has a node pass for one of a release that is no longer supported.
+func obsolete(o *host.Options) { o.LevelsBehind = state.Level - port.OldestLevel + 1 }
+
+func (j *logbook) listen(o *host.Options) { o.Log = slog.New(slog.NewTextHandler(j, nil)) }
+
+// The cluster's level alone would admit both programs.
+func TestObsoleteMembersAreToldToUpgrade(t *testing.T) {
+	t.Parallel() // it waits for most of its time
+	var said [3]logbook
+	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
+		obsolete(o)
+		said[i].listen(o)
+	})
+	advice := []string{port.Obsolete(c.Node(1).Address()), port.Obsolete(c.Node(2).Address())}
+
+	c.Stop(0)
+	c.Begin(0, current)
+	c.Await("the first new node to name an old one", func() bool {
+		return slices.ContainsFunc(advice, said[0].has)
+	})
+
+	c.Stop(1)
+	c.Restart(1, current)
+	c.Await("the last old node to be told", func() bool { return said[2].has(advice[1]) })
+
+	c.Stop(2)
+	c.Restart(2, current)
+	c.Await("the level to be raised", func() bool {
+		got, _ := raiseAtLeader(t, c, 2)
+		return got == state.Level
+	})
+}
+
+func TestObsoleteAndNewNodesFormNoCluster(t *testing.T) {
+	t.Parallel() // it waits for most of its time
+	for _, change := range [][2]func(*host.Options){{obsolete, current}, {current, obsolete}} {
+		c := hosttest.StartCluster(t, time.Now, 2, func(_ int, o *host.Options) { change[0](o) })
+
+		var said logbook
+		i := c.Place(func(o *host.Options) {
+			change[1](o)
+			said.listen(o)
+		})
+		c.Begin(i, nil)
+		c.Await("the node to say why", func() bool { return said.has("install 0.8.0 or a later one") })
+
+		if nodeOf(t, c, 0, i) != nil {
+			t.Error("it is a member")
+		}
+	}
 }
 
 // TestLevelOfANode: one that is alone begins with what it knows, and an older data directory stays

@@ -16,7 +16,7 @@ func (n *Node) openMeeting() error {
 		Path: n.opts.path("promise"), Self: logbook.NodeRecord(n.record()), Endpoints: cfg.Join,
 		Peers: n.net.peers, Cluster: form.LogOf(n.book.Raft),
 		Now: n.opts.Now, Random: n.opts.Random, Log: n.opts.Log,
-		Level: n.net.levels.Known(),
+		Level: n.opts.knownLevel(), OldestLevel: n.opts.oldestLevel(),
 	}
 	if cfg.TokenFile == "" {
 		if !own.Cluster.Begun() {

@@ -29,7 +29,7 @@ func callAs(t *testing.T, c *hosttest.Cluster, key *identity.Key) (*peer.Peers, 
 	t.Helper()
 	dialer := &port.Dialer{
 		Certificates: identity.NewCertificates(key, time.Now), Now: time.Now, Connect: c.Connect,
-		Levels: port.NewLevels(state.Level),
+		Levels: port.NewLevels(state.Level, 0),
 	}
 	peers, err := peer.New(peer.Config{Dialer: dialer})
 	if err != nil {

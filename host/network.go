@@ -14,7 +14,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/peer"
 	"github.com/cerberus-host/cerberus/host/port"
 	"github.com/cerberus-host/cerberus/host/replica"
-	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 // network is how a node is reached and reaches others.
@@ -48,7 +47,7 @@ func (n *Node) openNetwork(ctx context.Context) error {
 		return fmt.Errorf("listen: %w", err)
 	}
 	own := identity.NewCertificates(n.book.Key, n.clock.ForCertificates)
-	n.net.levels = port.NewLevels(state.Level - n.opts.LevelsBehind)
+	n.net.levels = port.NewLevels(n.opts.knownLevel(), n.opts.oldestLevel())
 	n.net.port, err = port.New(port.Config{
 		Listener: listener, Certificates: own, Now: n.clock.ForCertificates,
 		// The pulse is made later, before anybody is answered.

@@ -94,6 +94,9 @@ type Options struct {
 	// LevelsBehind is how many of the levels that this program knows the node says not to know, as
 	// an older program.
 	LevelsBehind uint32
+	// AnyPeers lets the node work with all programs that support the cluster's level, however old.
+	// Tests need it for a cluster whose nodes differ in LevelsBehind.
+	AnyPeers bool
 	// Heartbeat is how long the node waits for a sign of the leader before it looks for another
 	// one, the same on all nodes; 0 is the log's default.
 	Heartbeat time.Duration

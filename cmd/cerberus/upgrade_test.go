@@ -33,7 +33,7 @@ func TestUpgradeScript(t *testing.T) {
 	}
 	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
 		o.Config.Admins = []abi.Address{admin.Address()}
-		o.Version = "new"
+		o.Version, o.AnyPeers = "new", true
 		if i == 2 {
 			o.Version, o.LevelsBehind = "old", 1
 		}

@@ -66,6 +66,8 @@ type Config struct {
 	Self *raftlogv1.NodeRecord
 	// Level is the highest level of a cluster that this node's program knows.
 	Level uint32
+	// OldestLevel is the level that the programs of others must know to form a cluster with it.
+	OldestLevel uint32
 	// Expect is with how many voters to begin a cluster, this one included; 0 begins none.
 	Expect int
 	// Endpoints are where other nodes may be, HOST:PORT each; one may be this node's own.

@@ -169,7 +169,9 @@ func (m *Meeting) meet(ctx context.Context, endpoint string) (met, error) {
 	if string(node.GetAddress()) != string(callee[:]) || node.GetEndpoint() == "" {
 		return met{}, fmt.Errorf("%w: %s announces a different address", identity.ErrCertificate, callee)
 	}
-	m.note(callee, resp.GetLevel())
+	if err := m.note(callee, resp.GetLevel()); err != nil {
+		return met{}, err
+	}
 	return met{resp, callee}, checkRecord(node)
 }
 

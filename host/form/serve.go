@@ -44,7 +44,9 @@ func (m *Meeting) Announce(
 	if err != nil {
 		return nil, err
 	}
-	m.note(from, req.GetLevel())
+	if err := m.note(from, req.GetLevel()); err != nil {
+		return nil, err
+	}
 	resp := &peerv1.AnnounceResponse{
 		Node: m.cfg.Self, Proof: prove(digest, m.self, from), ClusterId: m.cfg.Cluster.ID(),
 		Begun: m.cfg.Cluster.Begun(), Level: m.cfg.Level,

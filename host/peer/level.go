@@ -48,22 +48,17 @@ type currency struct {
 // check returns what a member gets whose program is too old, and nil for another one. It does not
 // say [ErrRefused]: a node would take that for the end of its membership.
 func (c *currency) check(ctx context.Context, from abi.Address, level uint32) error {
-	needed := c.levels.Needed()
-	if level >= needed {
+	if level >= c.levels.Needed() {
 		c.told.Delete(from)
 		return nil
 	}
+
+	why := c.levels.Shortfall(from, level)
 	if _, told := c.told.LoadOrStore(from, true); !told {
 		c.log.WarnContext(ctx, "a member's binary is too old for the cluster, so its requests are "+
-			"rejected: install a newer one there",
-			"node", from, "knows_level", level, "cluster_level", needed)
+			"rejected", "node", from, "knows_level", level, "error", why)
 	}
-	err := fmt.Errorf("%w: the cluster has level %d, the binary of %s supports %d: install a newer one",
-		raftstore.ErrUnavailable, needed, from, level)
-	if level > 0 { // others do not know the word
-		err = errors.Join(err, port.ErrOutdated)
-	}
-	return err
+	return errors.Join(fmt.Errorf("%w: %s", raftstore.ErrUnavailable, why), port.ErrOutdated)
 }
 
 // Need says which level the programs of all members have to know from now on. It ends the

@@ -48,7 +48,7 @@ func TestOldProgramsTakeNoPart(t *testing.T) {
 		for i, n := range nodes[:2] {
 			err := call(n)
 			expect(t, "an old program", err, raftstore.ErrUnavailable)
-			if errors.Is(err, port.ErrOutdated) != (i > 0) {
+			if !errors.Is(err, port.ErrOutdated) {
 				t.Errorf("level %d: %v", i, err)
 			}
 		}

@@ -161,7 +161,7 @@ func startAs(t testing.TB, members *membership, level uint32, answers http.Handl
 	n := &node{backend: &backend{}, key: testKey(t)}
 	members.Store(n.key.Address(), true)
 	own := identity.NewCertificates(n.key, time.Now)
-	levels := port.NewLevels(level)
+	levels := port.NewLevels(level, 0)
 	n.dialer = &port.Dialer{Certificates: own, Now: time.Now, Levels: levels}
 	n.port, err = port.New(port.Config{
 		Listener: l, Certificates: own, Now: time.Now, Member: members.has,

@@ -8,6 +8,6 @@ var (
 	// ErrStranger is returned when the other end is a node, but not one that may do this, or
 	// not the one that was wanted.
 	ErrStranger = errors.New("unexpected node")
-	// ErrOutdated is returned when the program of a node is too old for the cluster's level.
+	// ErrOutdated is returned when the program of a node is too old for the cluster.
 	ErrOutdated = errors.New("a binary is too old for the cluster")
 )

@@ -16,19 +16,26 @@ import (
 // more than the highest level that both programs know.
 const raftProtocolPrefix = "cerberus-raft/"
 
+// The oldest programs that nodes of this release work with.
+const (
+	// OldestRelease is the first release that supports OldestLevel.
+	OldestRelease = "0.8.0"
+	OldestLevel   = 8
+)
+
 // Levels holds the level that this binary supports and the level that its cluster requires. A
 // connection depends on the levels that the binaries at its ends support, not on those that they
 // have applied, so a node that has not yet learnt of the newest level can still vote for a node
 // that has. A nil pointer stands for a binary that supports no level, in a cluster without one. It
 // is safe for concurrent use.
 type Levels struct {
-	known  uint32
-	needed atomic.Uint32
+	known, oldest uint32
+	needed        atomic.Uint32
 }
 
-// NewLevels returns the Levels of a binary that supports all levels up to the given one, in a
-// cluster without a level.
-func NewLevels(known uint32) *Levels { return &Levels{known: known} }
+// NewLevels returns the Levels of a binary that supports all levels up to known, in a cluster
+// without a level. Its peers must support the level oldest, however low the cluster's is.
+func NewLevels(known, oldest uint32) *Levels { return &Levels{known: known, oldest: oldest} }
 
 // Known returns the highest level that this node's program knows.
 func (l *Levels) Known() uint32 {
@@ -43,7 +50,23 @@ func (l *Levels) Needed() uint32 {
 	if l == nil {
 		return 0
 	}
-	return l.needed.Load()
+	return max(l.oldest, l.needed.Load())
+}
+
+// Shortfall tells the operator of a node why its program, which supports a level below
+// [Levels.Needed], is refused, and what to install.
+func (l *Levels) Shortfall(node abi.Address, known uint32) string {
+	if needed := l.needed.Load(); known < needed {
+		return fmt.Sprintf("the cluster has level %d, but the binary of %s supports only level %d: "+
+			"install a newer one there", needed, node, known)
+	}
+	return Obsolete(node)
+}
+
+// Obsolete tells the operator that a node's program supports less than [OldestLevel].
+func Obsolete(node abi.Address) string {
+	return fmt.Sprintf("%s runs a release before %s, which is no longer supported: install %[2]s "+
+		"or a later one there", node, OldestRelease)
 }
 
 // Need says which level every program has to know from now on. Connections that are open stay so.
@@ -83,8 +106,7 @@ func levelOf(protocol string) uint32 {
 // check refuses a node that answered with the protocol of an older program than the cluster takes.
 func (l *Levels) check(node abi.Address, protocol string) error {
 	if level := levelOf(protocol); level < l.Needed() {
-		return fmt.Errorf("%w: %s supports level %d, the cluster has level %d: install a newer "+
-			"one there", ErrOutdated, node, level, l.Needed())
+		return fmt.Errorf("%w: %s", ErrOutdated, l.Shortfall(node, level))
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func TestOldProgramsAreKeptOut(t *testing.T) {
 		{name: "a callee that is older than its own log", caller: 2, callee: 1, isNow: 2},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			theirs, ours := port.NewLevels(c.callee), port.NewLevels(c.caller)
+			theirs, ours := port.NewLevels(c.callee, 0), port.NewLevels(c.caller, 0)
 			theirs.Need(c.isNow)
 			ours.Need(c.callerIs)
 			s := newServer(t, func(cfg *port.Config) { cfg.Levels = theirs })
@@ -67,7 +67,7 @@ func TestOldProgramsAreKeptOut(t *testing.T) {
 
 // TestRaftOfNoKnownForm: what only looks like a protocol of raft is none.
 func TestRaftOfNoKnownForm(t *testing.T) {
-	s := newServer(t, func(cfg *port.Config) { cfg.Levels = port.NewLevels(1) })
+	s := newServer(t, func(cfg *port.Config) { cfg.Levels = port.NewLevels(1, 0) })
 	member := s.join(t)
 	for _, protocol := range []string{
 		"cerberus-raft/", "cerberus-raft/0", "cerberus-raft/01", "cerberus-raft/3", "cerberus-raft/x",

@@ -71,7 +71,7 @@ func TestPeerPortRefusesPools(t *testing.T) {
 	for _, p := range []*pool{r.lab, r.bond(rerun, "10")} {
 		dialer := &port.Dialer{
 			Certificates: identity.NewCertificates(p.key, time.Now), Now: time.Now,
-			Levels: port.NewLevels(state.Level),
+			Levels: port.NewLevels(state.Level, 0),
 		}
 		peers, err := peer.New(peer.Config{Dialer: dialer})
 		must(t, err)
