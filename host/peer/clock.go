@@ -1,7 +1,6 @@
 package peer
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -18,15 +17,13 @@ import (
 const clockHeader = "Cerberus-Clock"
 
 // Clock reads another node's wall clock, to about a second, from the response to a cheap call.
-// Earlier releases send only the Date header.
 func (p *Peers) Clock(ctx context.Context, of raftstore.Member) (time.Time, error) {
 	ctx, call := connect.NewClientContext(ctx)
 	_, err := ask(ctx, p, of, callTimeout, &peerv1.ListVotersRequest{}, (*link).ListVoters)
 	if err != nil {
 		return time.Time{}, err
 	}
-	header := call.ResponseHeader()
-	date, err := http.ParseTime(cmp.Or(header.Get(clockHeader), header.Get("Date")))
+	date, err := http.ParseTime(call.ResponseHeader().Get(clockHeader))
 	if err != nil {
 		return time.Time{}, fmt.Errorf("%w: %s sent no valid date", ErrAnswer, of.Address)
 	}

@@ -65,6 +65,8 @@ func (b *backend) Voters(context.Context) ([]abi.Address, error) { return b.vote
 
 func (b *backend) Latest(context.Context) ([]*peerv1.Beat, error) { return b.beats, nil }
 
+func (*node) ReportLinks(abi.Address) peer.LinkReport { return peer.LinkReport{} }
+
 func (b *backend) ReadBlob(
 	_ context.Context, to abi.Address, d abi.Digest, offset int64, limit int,
 ) ([]byte, int64, error) {

@@ -10,17 +10,12 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// A LinkReport is a node's response to a probe. Earlier releases return an empty one.
+// A LinkReport is a node's response to a probe.
 type LinkReport struct {
 	// Linked lists the voters with which the node has working connections in both directions.
 	Linked []abi.Address
 	// UnreachableAt is the endpoint at which the node fails to connect to the caller, if it does.
 	UnreachableAt string
-}
-
-// A linkReporter is a [Beats] that also responds to probes.
-type linkReporter interface {
-	ReportLinks(caller abi.Address) LinkReport
 }
 
 // Probe tests the connection to a node, and returns that node's view of its own connections.

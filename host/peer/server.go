@@ -36,6 +36,8 @@ type Beats interface {
 	Voters(ctx context.Context) ([]abi.Address, error)
 	// Latest returns each member's latest heartbeat, if this node leads.
 	Latest(ctx context.Context) ([]*peerv1.Beat, error)
+	// ReportLinks returns the response to a probe.
+	ReportLinks(caller abi.Address) LinkReport
 }
 
 // Blobs gives and takes blobs. The methods answer those of [Peers] with the same names.

@@ -127,12 +127,11 @@ func (s *service) ListVoters(
 	for _, v := range voters {
 		resp.Voters = append(resp.Voters, v[:])
 	}
-	if links, ok := s.Beats.(linkReporter); ok {
-		report := links.ReportLinks(caller(ctx))
-		resp.UnreachableAt = report.UnreachableAt
-		for _, v := range report.Linked {
-			resp.Linked = append(resp.Linked, v[:])
-		}
+
+	report := s.Beats.ReportLinks(caller(ctx))
+	resp.UnreachableAt = report.UnreachableAt
+	for _, v := range report.Linked {
+		resp.Linked = append(resp.Linked, v[:])
 	}
 	return resp, nil
 }

@@ -152,7 +152,7 @@ func TestSeals(t *testing.T) {
 	}
 }
 
-// A node of an earlier release makes no survey, so nothing may be claimed about copies or seals.
+// Without a survey, nothing may be claimed about copies or seals.
 func TestChecksWithoutSurvey(t *testing.T) {
 	checks := health.Checks(&cerberusv1.ClusterHealth{
 		Unavailable: []*cerberusv1.Unavailable{{Kind: "library", Name: "x\x1b"}},

@@ -116,7 +116,7 @@ func (c *Cluster) Survey(h *cerberusv1.ClusterHealth) {
 		switch u := c.unavailable(&a); {
 		case u == nil:
 			risks = append(risks, c.copiesRisk(&a))
-		case a.Kind == Study: // earlier clients would mistake it for the setup in h.Unavailable
+		case a.Kind == Study: // h.Unavailable has no kind for it
 			risks = append(risks, c.studyRisk(&a, u))
 		default:
 			h.Unavailable = append(h.Unavailable, u)

@@ -56,7 +56,6 @@ type answer struct {
 	Attestation struct {
 		State string `json:"state"`
 	} `json:"attestation"`
-	Protocol string `json:"protocol"`
 }
 
 // ask sends the question and checks the answer.

@@ -1,6 +1,7 @@
-// Command upgrade tests rolling upgrades from releases to the working tree. It starts a cluster
-// of the released binary, upgrades it node by node while clients of both versions send questions,
-// rolls it back, raises the cluster level, and opens the data that the release stored.
+// Command upgrade tests upgrades from releases to the working tree. It starts a cluster of the
+// released binary, upgrades it, raises the cluster level, and opens the data that the release
+// stored. A cluster of the latest release is upgraded node by node while clients of both versions
+// send questions, and is rolled back. One of an earlier release is stopped as a whole.
 // `make test-upgrade` runs it.
 //
 // Usage:
@@ -57,7 +58,17 @@ type step struct {
 	run   func(t *trial, ctx context.Context) error
 }
 
-func steps() []step {
+// stepsFrom returns the steps of the upgrade from a release.
+func stepsFrom(r release) []step {
+	if !r.rolls() {
+		return []step{
+			{"build the binaries", (*trial).build},
+			{"start three nodes of the release", (*trial).begin},
+			{"stop all nodes, replace the program and raise the level", (*trial).replaceAll},
+			{"open the release's stored data", (*trial).openStored},
+		}
+	}
+
 	return []step{
 		{"build the binaries", (*trial).build},
 		{"start three nodes of the release", (*trial).begin},
@@ -66,23 +77,21 @@ func steps() []step {
 		{"update a Brain and keep its previous version", (*trial).keepVersion},
 		{"upgrade every node to the next binary and raise the level", (*trial).raiseNext},
 		{"open the release's stored data, and prove a result to its client", (*trial).stored},
-		{"ask a Brain with garbled rows through old and new clients and members", (*trial).garbled},
-		{"score old and new imports through old and new clients and members", (*trial).longBlocks},
 	}
 }
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("upgrade", flag.ContinueOnError)
 	from := flags.String("from", "", "`commit` of the release to upgrade from, latest or all "+
-		"(default: the oldest, 0.6.0 and the latest)")
-	count := flags.Int("steps", len(steps()), "number of steps to run")
+		"(default: the oldest, 0.7.0 and the latest)")
+	count := flags.Int("steps", 0, "number of steps to run (default: all)")
 	binaries := flags.String("programs", filepath.Join("bin", "upgrade"),
 		"`directory` for the binaries; released ones are cached there")
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("parse flags: %w", err)
 	}
-	if *count < 1 || *count > len(steps()) {
-		return fmt.Errorf("-steps must be between 1 and %d, not %d", len(steps()), *count)
+	if *count < 0 {
+		return fmt.Errorf("-steps must not be negative, but is %d", *count)
 	}
 	selected, err := selectReleases(*from)
 	if err != nil {
@@ -100,7 +109,11 @@ func run(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		if err := t.run(ctx, steps()[:*count]); err != nil {
+		list := stepsFrom(r)
+		if *count > 0 {
+			list = list[:min(*count, len(list))]
+		}
+		if err := t.run(ctx, list); err != nil {
 			return fmt.Errorf("from %s: %w", r.commit, err)
 		}
 	}

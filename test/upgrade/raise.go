@@ -68,14 +68,14 @@ func (t *trial) keepLevel(ctx context.Context, level int) error {
 // upgradeNodes starts the workload and moves every node to a binary. It returns the highest level
 // that the nodes support before and after.
 func (t *trial) upgradeNodes(ctx context.Context, binary string) (from, to int, err error) {
-	if from, err = t.supportedLevel(ctx); err != nil {
+	if _, from, err = t.levels(ctx); err != nil {
 		return 0, 0, err
 	}
 	t.workload = startWorkload(ctx, t.clients()...)
 	if err := t.replace(ctx, binary); err != nil {
 		return 0, 0, err
 	}
-	if to, err = t.supportedLevel(ctx); err != nil {
+	if _, to, err = t.levels(ctx); err != nil {
 		return 0, 0, err
 	}
 	if to < from {
@@ -85,23 +85,24 @@ func (t *trial) upgradeNodes(ctx context.Context, binary string) (from, to int, 
 	return from, to, nil
 }
 
-// supportedLevel returns the highest level that the nodes' binary reports, or 0 if the binary
-// predates levels. All nodes must run the same binary.
-func (t *trial) supportedLevel(ctx context.Context) (int, error) {
+// levels returns the cluster's level, and the highest one that the nodes' binary supports. All
+// nodes must run the same binary.
+func (t *trial) levels(ctx context.Context) (current, supported int, err error) {
 	out, err := t.user(t.current, "admin").cerberus(ctx, "status", "--json")
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	var status struct {
-		Level *int `json:"level_known"`
+		Level int `json:"level"`
+		Known int `json:"level_known"`
 	}
 	if err := json.Unmarshal(out, &status); err != nil {
-		return 0, fmt.Errorf("read status: %w", err)
+		return 0, 0, fmt.Errorf("read status: %w", err)
 	}
-	if status.Level == nil {
-		return 0, errors.New("the status lacks level_known")
+	if status.Known == 0 {
+		return 0, 0, errors.New("the status lacks level_known")
 	}
-	return *status.Level, nil
+	return status.Level, status.Known, nil
 }
 
 // raiseNext upgrades to the next binary and raises the level. The current binary must then refuse

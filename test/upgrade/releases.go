@@ -6,8 +6,12 @@ import (
 	"strings"
 )
 
-// firstRelease is the commit of the oldest release.
-const firstRelease = "73d09b4"
+const (
+	// firstRelease is the commit of the oldest release.
+	firstRelease = "73d09b4"
+	// lastObsolete is the commit of the last release whose nodes the current binary refuses.
+	lastObsolete = "37272c9"
+)
 
 // release describes a released version and its archive in package fixtures.
 type release struct {
@@ -66,7 +70,7 @@ func releases() []release {
 			sealedLabel: "repaid",
 		},
 		{
-			commit: "37272c9", reader: "homes/buyer", vendor: true,
+			commit: lastObsolete, reader: "homes/buyer", vendor: true,
 			bundle:      "study/screening.result",
 			sealed:      []string{"risk", "@tables/long.csv", "--row", "1", "--max-price", "0.01"},
 			sealedLabel: "0",
@@ -79,14 +83,22 @@ func releases() []release {
 	}
 }
 
+// rolls reports whether nodes and clients of the release work with those of the current binary.
+func (r release) rolls() bool {
+	index := func(commit string) int {
+		return slices.IndexFunc(releases(), func(r release) bool { return r.commit == commit })
+	}
+	return index(r.commit) > index(lastObsolete)
+}
+
 // selectReleases returns the release with the given commit, the last one for "latest", or all for
-// "all". If commit is empty, it returns the oldest, the latest, and those that some steps need; the
-// data of the others is opened by TestReleased.
+// "all". If commit is empty, it returns the oldest, the latest and [lastObsolete]; the data of the
+// others is opened by TestReleased.
 func selectReleases(commit string) ([]release, error) {
 	all := releases()
 	switch commit {
 	case "":
-		usual := []string{firstRelease, lastWithoutGarbling, lastWithSevenLevels, all[len(all)-1].commit}
+		usual := []string{firstRelease, lastObsolete, all[len(all)-1].commit}
 		isOther := func(r release) bool { return !slices.Contains(usual, r.commit) }
 		return slices.DeleteFunc(all, isOther), nil
 	case "all":

@@ -28,7 +28,7 @@ func TestSelectReleases(t *testing.T) {
 	if one, _ := selectReleases("latest"); len(one) != 1 || one[0].commit != commits[len(all)-1] {
 		t.Errorf("the latest release is %v", one)
 	}
-	if usual, _ := selectReleases(""); len(usual) != 3 || usual[1].commit != lastWithoutGarbling {
+	if usual, _ := selectReleases(""); len(usual) != 3 || usual[1].commit != lastObsolete {
 		t.Errorf("the default releases are %v", usual)
 	}
 	slices.Sort(commits)

@@ -49,8 +49,11 @@ func (t *trial) begin(ctx context.Context) error {
 	return nil
 }
 
-// clients returns one client of the release and one of the current binary.
+// clients returns one client of the release, and one of the current binary if they work together.
 func (t *trial) clients() []user {
+	if !t.from.rolls() {
+		return []user{t.user(t.old, "old-client")}
+	}
 	return []user{t.user(t.old, "old-client"), t.user(t.current, "new-client")}
 }
 

@@ -38,7 +38,11 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 		return err
 	}
 	verify := append([]string{"verify", filepath.Join(t.dir, t.from.bundle)}, t.from.verifyFlags...)
-	for _, binary := range []string{t.old, t.current} {
+	binaries := []string{t.current}
+	if t.from.rolls() {
+		binaries = []string{t.old, t.current}
+	}
+	for _, binary := range binaries {
 		client := t.reader(binary, n)
 		if err := t.askStored(ctx, client); err != nil {
 			return err
@@ -47,7 +51,7 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	fmt.Println("   the node starts and answers old and new clients; its bundle verifies")
+	fmt.Println("   the node starts and answers; its bundle verifies")
 	admin := t.user(t.current, "home")
 	admin.nodes = n.url
 	_, err = admin.cerberus(ctx, "backup", "restore", filepath.Join(t.dir, "cluster.backup"),

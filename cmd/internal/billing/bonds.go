@@ -42,8 +42,12 @@ func NodeBonds(ctx context.Context, c *client.Client) (*cerberusv1.GetNetworkRes
 		return n, err
 	}
 
+	pools, err := c.Pools(ctx, 0, abi.Address{})
+	if err != nil {
+		return nil, err
+	}
+
 	bonds, err := QuantityOf(n.GetBooks().GetBonded()).Units()
-	pools, _ := c.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, p := range pools.GetPools() {
 		bond, _ := typed.ParseAmount(p.GetBond())
 		bonds -= min(bonds, bond)

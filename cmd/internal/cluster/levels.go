@@ -86,12 +86,6 @@ func NewLevels(status *cerberusv1.GetStatusResponse, nodes []*cerberusv1.Node) *
 
 // obstaclesTo describes each node that is not ready for a level.
 func obstaclesTo(level uint32, nodes []*cerberusv1.Node) []string {
-	// A leader from before levels reports nobody's version, so only the leader can be named.
-	leader := slices.IndexFunc(nodes, (*cerberusv1.Node).GetLeader)
-	if leader >= 0 && nodes[leader].GetVersion() == "" {
-		return []string{NodeText(nodes[leader]) + " leads with a program that is too old"}
-	}
-
 	var obstacles []string
 	for _, n := range nodes {
 		switch {

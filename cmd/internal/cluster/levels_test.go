@@ -26,8 +26,7 @@ func TestWhoHoldsTheLevelBack(t *testing.T) {
 		nodes        []*cerberusv1.Node
 		want         string
 	}{
-		"from before levels": {0, 0, []*cerberusv1.Node{node(0, "")}, "0"},
-		"the newest":         {2, 2, []*cerberusv1.Node{leads(node(2, "a")), node(2, "b")}, "2"},
+		"the newest": {2, 2, []*cerberusv1.Node{leads(node(2, "a")), node(2, "b")}, "2"},
 		"all ready": {
 			0, 2,
 			[]*cerberusv1.Node{leads(node(2, "a")), node(2, "b")},
@@ -47,12 +46,6 @@ func TestWhoHoldsTheLevelBack(t *testing.T) {
 			1, 2,
 			[]*cerberusv1.Node{leads(node(2, "a")), silent},
 			"1; not ready for 2: 0x" + strings.Repeat("0", 40) + " (c:1) is silent",
-		},
-		"an old leader": {
-			0, 1,
-			[]*cerberusv1.Node{node(0, ""), leads(node(0, ""))},
-			"0; not ready for 1: 0x" + strings.Repeat("0", 40) +
-				" (:1) leads with a program that is too old",
 		},
 	} {
 		l := NewLevels(&cerberusv1.GetStatusResponse{Level: c.level, LevelKnown: c.known}, c.nodes)

@@ -78,11 +78,9 @@ func TestDoctorKnowsClusters(t *testing.T) {
 	}
 }
 
-// TestDoctorWaitsForSignsOfLife: a new leader takes nodes for alive that it never heard. A leader
-// that does not tell is not waited for.
+// TestDoctorWaitsForSignsOfLife: a new leader takes nodes for alive that it never heard.
 func TestDoctorWaitsForSignsOfLife(t *testing.T) {
 	leader := &cerberusv1.Node{Leader: true, Alive: true, Version: "v1"}
-	old := &cerberusv1.Node{Leader: true, Alive: true}
 	never, heard := &cerberusv1.Node{Alive: true}, &cerberusv1.Node{Alive: true, HeardMs: 2}
 	for _, test := range []struct {
 		name  string
@@ -94,7 +92,6 @@ func TestDoctorWaitsForSignsOfLife(t *testing.T) {
 		{"one was heard before", []*cerberusv1.Node{leader, {Alive: true, HeardMs: 1}}, true},
 		{"all were heard", []*cerberusv1.Node{leader, heard}, false},
 		{"one is silent", []*cerberusv1.Node{leader, {}}, false},
-		{"an old leader", []*cerberusv1.Node{old, never}, false},
 	} {
 		if got := unheard(test.nodes, 1); got != test.wait {
 			t.Errorf("%s: waits %t", test.name, got)
@@ -102,8 +99,8 @@ func TestDoctorWaitsForSignsOfLife(t *testing.T) {
 	}
 }
 
-// reportsOf returns the report of a node of an earlier release, whose status has no NodeHealth.
-func reportsOf(s *cerberusv1.GetStatusResponse) []nodeReport {
+func reportsOf(h *cerberusv1.NodeHealth) []nodeReport {
+	s := &cerberusv1.GetStatusResponse{Health: h}
 	return nodeReports([]Contact{{Status: s}}, nil, time.Time{})
 }
 
@@ -120,7 +117,7 @@ func TestDoctorKnowsClocksAndStores(t *testing.T) {
 		t.Errorf("two nodes agree, and this machine does not: %v", err)
 	}
 	for free, well := range map[int64]bool{0: false, 19: false, 20: true, 1 << 40: true} {
-		s := &cerberusv1.GetStatusResponse{DiskFreeBytes: free, DiskFloorBytes: 10}
+		s := &cerberusv1.NodeHealth{DiskFreeBytes: free, DiskFloorBytes: 10}
 		if _, err := checkDisks(reportsOf(s)); (err == nil) != well {
 			t.Errorf("%d free: %v", free, err)
 		}
@@ -139,7 +136,7 @@ func TestDoctorKnowsClocksAndStores(t *testing.T) {
 		}
 	}
 	for _, failing := range []bool{false, true} {
-		s := &cerberusv1.GetStatusResponse{BucketFailing: failing}
+		s := &cerberusv1.NodeHealth{BucketFailing: failing}
 		if err := checkBuckets(reportsOf(s)); (err != nil) != failing {
 			t.Errorf("the bucket fails: %v, said: %v", failing, err)
 		}

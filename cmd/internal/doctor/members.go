@@ -50,12 +50,12 @@ func heardNodes(ctx context.Context, c *client.Client) ([]*cerberusv1.Node, erro
 	}
 }
 
-// unheard reports whether the leader has not heard a live node after a time on its own clock. A
-// leader from before cluster levels reports neither heartbeats nor its version.
+// unheard reports whether the leader has not heard a live node after a time on its own clock.
 func unheard(nodes []*cerberusv1.Node, sinceMS int64) bool {
+	if !slices.ContainsFunc(nodes, (*cerberusv1.Node).GetLeader) {
+		return false
+	}
 	return slices.ContainsFunc(nodes, func(n *cerberusv1.Node) bool {
-		return n.GetLeader() && n.GetVersion() != ""
-	}) && slices.ContainsFunc(nodes, func(n *cerberusv1.Node) bool {
 		return n.GetAlive() && !n.GetLeader() && n.GetHeardMs() <= sinceMS
 	})
 }

@@ -125,7 +125,11 @@ func (e *examination) checkMiners(
 		return
 	}
 
-	pools, _ := e.conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	pools, err := e.conn.Pools(ctx, 0, abi.Address{})
+	if err != nil {
+		e.fail("miners", err)
+		return
+	}
 	for _, p := range pools.GetPools() {
 		if p.GetMiner() && p.GetBrain() == 0 {
 			e.skip("miners", "only pools mine, so questions wait unless `cerberus mine` runs; doctor "+

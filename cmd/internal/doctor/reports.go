@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cluster"
@@ -33,13 +32,8 @@ func nodeReports(reached []Contact, nodes []*cerberusv1.Node, now time.Time) []n
 		}
 
 		seen[string(s.GetNodeAddress())] = true
-		earlierRelease := &cerberusv1.NodeHealth{
-			NotReadyReason: s.GetNotReadyReason(), BucketFailing: s.GetBucketFailing(),
-			DiskFreeBytes: s.GetDiskFreeBytes(), DiskFloorBytes: s.GetDiskFloorBytes(),
-		}
-
 		reports = append(reports, nodeReport{
-			NodeHealth: cmp.Or(s.GetHealth(), earlierRelease), offset: c.Offset,
+			NodeHealth: s.GetHealth(), offset: c.Offset,
 			address:  s.GetNodeAddress(),
 			name:     cluster.NodeText(&cerberusv1.Node{Address: s.GetNodeAddress(), Endpoint: c.URL}),
 			unusable: !s.GetReady(), leaderless: len(s.GetLeaderAddress()) == 0,

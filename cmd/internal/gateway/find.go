@@ -3,11 +3,8 @@ package gateway
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-
-	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -78,7 +75,7 @@ func (g *Gateway) Find(ctx context.Context, r FindRequest) ([]Match, error) {
 	if err != nil {
 		return nil, err
 	}
-	libraries, err := Libraries(ctx, g.client)
+	libraries, err := g.client.Libraries(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -106,15 +103,6 @@ func (g *Gateway) Find(ctx context.Context, r FindRequest) ([]Match, error) {
 		out[i].Guess = guess
 	}
 	return out, nil
-}
-
-// Libraries lists a cluster's libraries. A node that predates libraries has none.
-func Libraries(ctx context.Context, c *client.Client) ([]*cerberusv1.LibraryRecord, error) {
-	libraries, err := c.Libraries(ctx)
-	if e, ok := errors.AsType[*client.RPCError](err); ok && e.Code == connect.CodeUnimplemented {
-		return nil, nil
-	}
-	return libraries, err
 }
 
 func brainMatch(s client.Summary) Match {

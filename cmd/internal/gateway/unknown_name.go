@@ -3,8 +3,6 @@ package gateway
 import (
 	"errors"
 
-	"connectrpc.com/connect"
-
 	"github.com/cerberus-host/cerberus/client"
 )
 
@@ -12,19 +10,13 @@ import (
 // library.
 func ExplainUnknownName(asBrain, asLibrary error) error {
 	var brain, library *client.RPCError
-	if !errors.As(asBrain, &brain) || !errors.As(asLibrary, &library) {
+	if !errors.As(asBrain, &brain) || !errors.As(asLibrary, &library) ||
+		library.Reason != CodeUnknownLibrary {
 		return asLibrary
 	}
 
-	switch {
-	case library.Code == connect.CodeUnimplemented: // The node knows only Brains.
-		return asBrain
-	case library.Reason == CodeUnknownLibrary:
-		both := *brain
-		both.Message += ", nor a library or seal of that name"
-		both.Fix = "List Brains, libraries and seals with `cerberus brains`"
-		return &both
-	default:
-		return asLibrary
-	}
+	both := *brain
+	both.Message += ", nor a library or seal of that name"
+	both.Fix = "List Brains, libraries and seals with `cerberus brains`"
+	return &both
 }

@@ -49,7 +49,7 @@ func (p *Pulse) yield(ctx context.Context, members []raftstore.MemberStatus) err
 		own = gradeOf(int64(stats.FreeBytes), int64(stats.FreeBytesFloor))
 	}
 
-	heir, ok := p.heir(own, int64(stats.FreeBytesFloor), members)
+	heir, ok := p.heir(own, members)
 	if !ok {
 		return err
 	}
@@ -64,11 +64,9 @@ func (p *Pulse) yield(ctx context.Context, members []raftstore.MemberStatus) err
 	return p.Raft.Members().Lead(ctx, heir)
 }
 
-// heir returns the voter to hand over to in this round, given this node's grade and floor. Its
-// grade is strictly higher, so voters that are equally short of space keep their leader.
-func (p *Pulse) heir(
-	own grade, floorBytes int64, members []raftstore.MemberStatus,
-) (heir abi.Address, ok bool) {
+// heir returns the voter to hand over to in this round, given this node's grade. Its grade is
+// strictly higher, so voters that are equally short of space keep their leader.
+func (p *Pulse) heir(own grade, members []raftstore.MemberStatus) (heir abi.Address, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -87,10 +85,7 @@ func (p *Pulse) heir(
 			continue
 		}
 
-		g := last.grade(floorBytes)
-		if g == acceptsOutcomes && last.version != p.Version {
-			continue // Earlier releases would hand the lead back if this node has twice their floor.
-		}
+		g := last.grade()
 		if g > best || ok && g == best && last.freeBytes > mostBytes {
 			heir, ok, best, mostBytes = m.Address, true, g, last.freeBytes
 		}
@@ -108,14 +103,13 @@ func (p *Pulse) isCurrent(s sign, now time.Time) bool {
 	return s.at.After(p.graded) && now.Sub(s.at) < p.SilenceMax/2
 }
 
-// grade returns the sender's grade with the margin. If it does not state its floor, twice the given
-// one is assumed.
-func (s sign) grade(floorBytes int64) grade {
-	stated := s.health.GetDiskFloorBytes()
-	if stated == 0 {
-		return gradeOf(s.freeBytes, 2*max(floorBytes, raftstore.FreeBytesFloorDefault))
+// grade returns the sender's grade with the margin.
+func (s sign) grade() grade {
+	floorBytes := s.health.GetDiskFloorBytes()
+	if floorBytes == 0 { // It cannot measure its disk.
+		return acceptsNothing
 	}
-	return gradeOf(s.freeBytes-stated/marginShare, stated)
+	return gradeOf(s.freeBytes-floorBytes/marginShare, floorBytes)
 }
 
 // isReady reports whether the sender has no fault apart from its disk, and is not stopping.

@@ -60,13 +60,11 @@ func (r *diskRig) step(free int64, beats ...beat) byte {
 		r.hear(abi.Address{byte(i + 1)}, b)
 	}
 
-	heir, _ := r.heir(gradeOf(free*mib, testFloor), testFloor, r.members)
+	heir, _ := r.heir(gradeOf(free*mib, testFloor), r.members)
 	return heir[0]
 }
 
 func TestHeir(t *testing.T) {
-	older := func(b beat) { b.Version = "0.6.0" }
-	oldest := func(b beat) { b.Version, b.Health = "0.1.0", nil }
 	stopping := func(b beat) { b.Health.NotReadyReason = "the node is stopping" }
 	highFloor := func(b beat) { b.Health.DiskFloorBytes = 100 * testFloor }
 
@@ -75,19 +73,15 @@ func TestHeir(t *testing.T) {
 		beats []beat
 		want  byte
 	}{
-		"the leader has room":     {512, []beat{beatWith(9000)}, 0},
-		"little above the floor":  {80, []beat{beatWith(570), beatWith(580)}, 2},
-		"within the margin":       {511, []beat{beatWith(513)}, 0},
-		"all can only book":       {130, []beat{beatWith(500), beatWith(400)}, 0},
-		"all are full":            {1, []beat{beatWith(120), beatWith(130)}, 0},
-		"a follower can book":     {80, []beat{beatWith(100), beatWith(200)}, 2},
-		"it would hand back":      {80, []beat{beatWith(200, older)}, 0},
-		"an older one has room":   {80, []beat{beatWith(580, older)}, 1},
-		"its floor is unknown":    {80, []beat{beatWith(1000, oldest)}, 0},
-		"it has twice this floor": {80, []beat{beatWith(1100, oldest)}, 1},
-		"its floor is higher":     {80, []beat{beatWith(20000, highFloor), beatWith(580)}, 2},
-		"it is stopping":          {80, []beat{beatWith(9000, stopping), beatWith(580)}, 2},
-		"it does not vote":        {80, []beat{beatWith(1), beatWith(1), beatWith(9000)}, 0},
+		"the leader has room":    {512, []beat{beatWith(9000)}, 0},
+		"little above the floor": {80, []beat{beatWith(570), beatWith(580)}, 2},
+		"within the margin":      {511, []beat{beatWith(513)}, 0},
+		"all can only book":      {130, []beat{beatWith(500), beatWith(400)}, 0},
+		"all are full":           {1, []beat{beatWith(120), beatWith(130)}, 0},
+		"a follower can book":    {80, []beat{beatWith(100), beatWith(200)}, 2},
+		"its floor is higher":    {80, []beat{beatWith(20000, highFloor), beatWith(580)}, 2},
+		"it is stopping":         {80, []beat{beatWith(9000, stopping), beatWith(580)}, 2},
+		"it does not vote":       {80, []beat{beatWith(1), beatWith(1), beatWith(9000)}, 0},
 	} {
 		r := newDiskRig(t)
 		r.step(c.free)

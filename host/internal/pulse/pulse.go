@@ -105,8 +105,7 @@ type sign struct {
 	// version is that of its program, level the highest that the program knows.
 	version string
 	level   uint32
-	// health is nil for a node of an earlier release.
-	health *cerberusv1.NodeHealth
+	health  *cerberusv1.NodeHealth
 }
 
 // Run sends heartbeats and probes, and acts on the missing ones, until ctx ends.

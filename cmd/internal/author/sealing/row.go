@@ -10,14 +10,10 @@ import (
 const (
 	// rowSlots is the number of slots of [abi.ParamsForest].
 	rowSlots = 8192
-	// Older members cannot compile merged probes. They are tried only if a column needs mergeLanes
-	// lanes and a row mergeSteps steps, or some seconds, and must be mergeGain times cheaper.
+	// Merged probes are tried only if a column needs mergeLanes lanes and a row mergeSteps steps, or
+	// some seconds, and must be mergeGain times cheaper. Other values would change stored Brains.
 	mergeLanes, mergeSteps, mergeGain = 32, 30_000, 2
 )
-
-// MergedWarning is for the author of a forest with [Forest.Merges].
-const MergedWarning = "the trees test large sets of categories, so single rows need members of " +
-	"release 0.6 or later"
 
 // Merges reports whether the Plan for one row has [arrange.Merges].
 func (f Forest) Merges() bool {

@@ -91,9 +91,6 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 		worst = max(worst, p.MaxError())
 	}
 	b.Warnings = slices.Concat(b.Warnings, warnings, m.Warnings)
-	if !o.chosen[0].Face.IsBlock() && m.Merges() {
-		b.Warnings = append(b.Warnings, sealing.MergedWarning)
-	}
 	b.Notes = append(b.Notes, m.ChooseRounding(worst))
 	return b, writeRulesCode(o.Dir, m)
 }

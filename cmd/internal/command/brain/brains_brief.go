@@ -21,7 +21,7 @@ func listBriefly(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
 		return err
 	}
 
-	libraries, err := gateway.Libraries(ctx, conn.Client)
+	libraries, err := conn.Libraries(ctx)
 	if err != nil {
 		return err
 	}

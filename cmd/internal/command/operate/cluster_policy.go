@@ -193,7 +193,10 @@ func warnOfLimits(ctx context.Context, env *cli.Env, conn *cli.Conn, p *cerberus
 			"`cerberus doctor` names it")
 	}
 
-	pools, _ := conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	pools, err := conn.Pools(ctx, 0, abi.Address{})
+	if err != nil {
+		return
+	}
 	for _, warning := range feasible.Unmet(p, nodes, pools.GetPools()...) {
 		fmt.Fprintf(env.Err, "warning: %s\n", warning)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/mcp"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
@@ -113,7 +112,7 @@ func warnOfLibraries(ctx context.Context, env *cli.Env, c *client.Client, names 
 		return
 	}
 
-	published, err := gateway.Libraries(ctx, c)
+	published, err := c.Libraries(ctx)
 	if err != nil {
 		return
 	}

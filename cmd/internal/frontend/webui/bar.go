@@ -55,7 +55,7 @@ func (s *Server) pulse(ctx context.Context, lang string) pulse {
 		case failed == nil:
 			p.Units = network.GetBooks() != nil
 		case errors.Is(failed, client.ErrUnreachable) || ctx.Err() != nil:
-			err = failed // Connect may be cached; other errors are ignored, as older nodes lack this call
+			err = failed // Connect may be cached. Any other error shows that the node answers.
 		}
 	}
 	if err != nil {

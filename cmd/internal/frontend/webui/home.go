@@ -107,7 +107,6 @@ func (s *Server) showHome(v *visit) (part, error) {
 		kind.add("ask", "brain", seal.Seal.Name, title, s.readable(v.lang, seal.Text.Summary))
 	}
 	records, errLibraries := s.library.shelf.Libraries(v.Context())
-	errLibraries = unlessTooOld(errLibraries)
 	libraries := homeKind{Name: "libraries", Section: "library", Failed: errLibraries != nil}
 	for _, r := range records {
 		published := time.UnixMilli(r.GetPublishedMs()).Format(time.DateOnly)

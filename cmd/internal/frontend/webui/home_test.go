@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
@@ -56,9 +54,6 @@ func TestFirstPageNamesEveryKind(t *testing.T) {
 	_, page = v.call("GET /view/home", nil)
 	wantText(t, page, "no Brain yet", "no list yet", "handbook", "could not be listed",
 		"!not the owner")
-	reader.err = &client.RPCError{Code: connect.CodeUnimplemented}
-	_, page = v.call("GET /view/home", nil)
-	wantText(t, page, "!could not be listed")
 }
 
 // staleBrains has a cached description that may differ from the current one.

@@ -92,7 +92,7 @@ func (s *Server) pools(v *visit, brain abi.BrainID) *poolsView {
 		account = s.units.Address()
 	}
 	resp, err := s.units.Pools(v.Context(), brain, account)
-	if err := unlessTooOld(err); err != nil {
+	if err != nil {
 		return &poolsView{Brain: brain, Trouble: new(s.explain(v.lang, err))}
 	}
 	miners, validators := resp.GetMiners(), resp.GetValidators()

@@ -50,7 +50,7 @@ func (s *Server) siteStudies(ctx context.Context, limit int) (rows []siteStudy, 
 		}
 		rows = append(rows, row)
 	}
-	return rows, unlessTooOld(err)
+	return rows, err
 }
 
 func (s *Server) studyReport(ctx context.Context, ref string) (*report.Report, error) {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"connectrpc.com/connect"
-
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
@@ -49,12 +47,4 @@ func (s *Server) explain(lang string, err error) trouble {
 		}
 	}
 	return trouble{s.words.text(lang, key), err.Error()}
-}
-
-// unlessTooOld returns the error of a listing, or nil if the node's release has nothing to list.
-func unlessTooOld(err error) error {
-	if e, ok := errors.AsType[*client.RPCError](err); ok && e.Code == connect.CodeUnimplemented {
-		return nil
-	}
-	return err
 }

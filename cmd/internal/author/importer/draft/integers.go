@@ -17,7 +17,7 @@ import (
 
 // roundingShift is a number around which a float64 has no bits for a fraction. Adding and then
 // subtracting it rounds a score to the nearest integer. Unlike a new kind of line, this needs no
-// new guest, so older clients still recognise the module, bound its error and send it controls.
+// new guest, so clients of 0.8 still recognise the module, bound its error and send it controls.
 const roundingShift = 3 << 51
 
 // RoundScores makes the client round each score that is always an integer, if its error is below

@@ -254,9 +254,6 @@ func (f *keyedForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 			"train on fewer, or bin them coarsely")
 	}
 
-	if !first.Face.IsBlock() && f.Merges() {
-		warnings = append(warnings, sealing.MergedWarning)
-	}
 	if first.Face.Cost.Steps > slowAlone {
 		warnings = append(warnings, f.slowRowCause()+" make single rows slow; train with fewer, or "+
 			"send tables")

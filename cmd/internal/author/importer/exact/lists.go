@@ -30,7 +30,6 @@ func keyBits(columns []*keyColumn) (n int) {
 }
 
 // useBins gives lists to the binned columns, unless that saves less than a sixth of a row's bits.
-// Lists need a guest with which older clients are slow.
 func useBins(columns []*keyColumn, widths map[string]float64) {
 	lists := make(map[*keyColumn]recipe.Lattice)
 	saved := 0

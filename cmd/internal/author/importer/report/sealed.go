@@ -130,8 +130,8 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
 		show.Bytes(keys), flags)
 	if r.Long != nil && s.LongRowsMin <= r.Long.Rows {
-		line("long blocks", "answer up to %d rows at once, in tables of at least %d; clients and "+
-			"members before release 0.7 take short blocks, which are slower", r.Long.Rows, s.LongRowsMin)
+		line("long blocks", "answer up to %d rows at once, in tables of at least %d",
+			r.Long.Rows, s.LongRowsMin)
 	}
 
 	for _, o := range s.Options {
