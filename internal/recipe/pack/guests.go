@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -21,6 +22,8 @@ const (
 	// listFile has a line for each guest, with the release or the day that first had it; the last is
 	// what the sources make, and has neither until users may have it.
 	listFile = "list.txt"
+	// current is the guest of release 0.8.0. It needs cluster level 8.
+	current = "1c2c9862e832"
 )
 
 //go:embed guests
@@ -40,6 +43,13 @@ func Guests() []abi.Digest {
 		}
 	}
 	return out
+}
+
+// Current returns the guest for new modules. It is the newest one that clients of the previous
+// release recognise: with an unknown guest, they would not know that a module follows its recipe.
+func Current() abi.Digest {
+	all := Guests()
+	return all[slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == current })]
 }
 
 // Guest returns the code of a guest; a zero digest means the newest.

@@ -51,9 +51,6 @@ const (
 	lastWithoutSums    = "10b616f45cdc"
 )
 
-// firstWithSums is the oldest guest that knows all lines.
-const firstWithSums = "82b93a587a9e"
-
 // forestLines reports whether a recipe has any line for a forest, and whether it has a line cuts.
 func forestLines(r *recipe.Recipe) (forest, list bool) {
 	for _, line := range slices.Concat(r.Encode, r.Infer) {
@@ -72,21 +69,6 @@ func hasSum(r *recipe.Recipe) bool {
 		form, ok := line.(*recipe.Form)
 		return ok && form.Form == recipe.Sum
 	})
-}
-
-// GuestFor returns the guest for new modules of a recipe. A newer guest serves only the recipes
-// that need it: the host function "forest" needs cluster level 7, and older clients encode tables
-// slowly with a guest that they do not know.
-func GuestFor(r *recipe.Recipe) abi.Digest {
-	all, name := Guests(), lastWithoutForests
-	if forest, list := forestLines(r); hasSum(r) {
-		name = firstWithSums
-	} else if list {
-		name = lastWithoutSums
-	} else if forest {
-		name = lastWithoutLists
-	}
-	return all[slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == name })]
 }
 
 // CheckLines returns an error that wraps [ErrOldGuest] if a guest does not know a line of the

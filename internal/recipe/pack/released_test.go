@@ -45,9 +45,7 @@ func TestSecondGuestCannotBootstrap(t *testing.T) {
 	}
 }
 
-// Modules without a forest keep the guest that clusters of level 6 accept, and those without lists
-// keep the one that clients of 2554319 recognise.
-func TestGuestFor(t *testing.T) {
+func TestOldestGuestOfLines(t *testing.T) {
 	all := pack.Guests()
 	for lines, want := range map[string]int{
 		"infer\nu bound 1 h": 2, "infer\nu forest w 1 0 x 1": 3, "key x 0 f a 32 32\ninfer": 3,
@@ -60,8 +58,8 @@ func TestGuestFor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := pack.GuestFor(r); got != all[want] {
-			t.Errorf("%s: got guest %s, want %s", lines, got, all[want])
+		if err := pack.CheckLines(pack.Current(), r); err != nil {
+			t.Errorf("%s: %v", lines, err)
 		}
 		for i := 2; i < len(all); i++ {
 			if err := pack.CheckLines(all[i], r); (err == nil) != (i >= want) {

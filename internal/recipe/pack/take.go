@@ -74,9 +74,8 @@ func (t *Taken) Replaceable() bool {
 // Fastest returns a module that encodes and decodes like the one that t was taken from. Its infer
 // must not be used.
 //
-// Most modules have an old guest, which old clients recognise (see [GuestFor]). The newest guest
-// gives the same results in a fraction of the time, so it replaces one that is [Taken.Replaceable].
-// All other modules are returned as they are.
+// The newest guest gives the same results as those of earlier imports in a fraction of the time, so
+// it replaces one that is [Taken.Replaceable]. All other modules are returned as they are.
 func (t *Taken) Fastest(module []byte) ([]byte, error) {
 	if !t.Replaceable() {
 		return module, nil

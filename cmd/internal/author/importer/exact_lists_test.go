@@ -10,7 +10,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/recipe"
-	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
@@ -98,9 +97,8 @@ func TestSmallLatticeNeedsNoList(t *testing.T) {
 	o := sealed(treeOptions(t, steppedRows(1), regressor(stumpsAt("LT", 3, 7), "X", "p")))
 	o.RoundCuts = 64
 	m := importTrees(t, o)
-	// Clients of 2554319 know this guest.
-	if guest := pack.GuestFor(m.Recipe()).Short(); !m.Sealed.Exact || guest != "bb249a104205" {
-		t.Errorf("got %+v and the guest %s", keyOf(t, m), guest)
+	if key := keyOf(t, m); !m.Sealed.Exact || key.List != nil {
+		t.Errorf("got %+v", key)
 	}
 }
 

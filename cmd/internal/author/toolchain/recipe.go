@@ -59,7 +59,7 @@ func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 			return c, err
 		}
 	}
-	current := pack.GuestFor(r)
+	current := pack.Current()
 	c.module, c.guest, err = pack.Guest(cmp.Or(c.guest, current))
 	if errors.Is(err, pack.ErrGuest) {
 		return c, fmt.Errorf("%w, which %s names: build with the binary that created the directory, or "+

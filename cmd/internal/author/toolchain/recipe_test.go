@@ -27,7 +27,7 @@ func TestBuildRecipe(t *testing.T) {
 	if first.Module != second.Module || first.Model != second.Model {
 		t.Errorf("modules %s and %s", first.Module, second.Module)
 	}
-	newest := pack.GuestFor(new(recipe.Recipe))
+	newest := pack.Current()
 	if first.Guest != newest {
 		t.Errorf("built with guest %s, not %s", first.Guest, newest)
 	}
