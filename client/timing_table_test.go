@@ -113,7 +113,7 @@ func wideModel(t *testing.T) *Brain {
 		}
 	}
 	check()
-	module, _, err := pack.Guest(pack.GuestFor(r))
+	module, _, err := pack.Guest(pack.Current())
 	check()
 	module, err = pack.Put(module, r)
 	check()
