@@ -102,16 +102,6 @@ func ParsePoly(data []byte, n int, moduli []uint64) (Poly, error) {
 	return p, nil
 }
 
-// PolyDigest returns the digest of the canonical bytes of p, a polynomial modulo the first
-// primes of the set's modulus chain, as many as it has limbs.
-func PolyDigest(params *Params, p Poly) (abi.Digest, error) {
-	if len(p.Limbs) == 0 || len(p.Limbs) > params.QCount() {
-		return abi.Digest{}, fmt.Errorf("%w: %d limbs, %s has levels 0 to %d", ErrFormat,
-			len(p.Limbs), params, params.MaxLevel())
-	}
-	return polyDigest(p, params.N(), params.Moduli(len(p.Limbs)-1))
-}
-
 func polyDigest(p Poly, n int, moduli []uint64) (abi.Digest, error) {
 	if err := p.Check(n, moduli); err != nil {
 		return abi.Digest{}, err

@@ -5,16 +5,6 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// SmallSets returns the parameter sets that [PassScale] of the newest version may take for a
-// registered Brain.
-func SmallSets() []*fhe.Params {
-	r, err := newest.rules()
-	if err != nil { // newest is among them
-		return nil
-	}
-	return r.smallSets()
-}
-
 // smaller is the pass [PassScale]: it plans the Program for every set that the allowance names, and
 // returns the cheapest Plan of which the noise is small enough, which may be e itself. A run on
 // every example says how much noise there is. What fits no set stays as it is.

@@ -175,14 +175,6 @@ func (v *View) Tasks(f TaskFilter, limit int) []Task {
 // first: those without a result, and those to be run again for another proof.
 func (v *View) QueuedTasks(limit int) []Task { return v.list(v.s.queue, limit) }
 
-// RunningTasks returns at most limit tasks that a node runs, the oldest submissions first,
-// those that are run again included; see [Task.Current] for the lease.
-func (v *View) RunningTasks(limit int) []Task { return v.list(v.s.running, limit) }
-
-// ProvingTasks returns at most limit tasks whose proof the holder of the lease owes, the
-// oldest submissions first.
-func (v *View) ProvingTasks(limit int) []Task { return v.list(v.s.proving, limit) }
-
 // ProvedTasks returns at most limit tasks whose proof waits for verdicts, the oldest
 // submissions first.
 func (v *View) ProvedTasks(limit int) []Task { return v.list(v.s.proved, limit) }

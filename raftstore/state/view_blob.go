@@ -2,18 +2,12 @@ package state
 
 import "github.com/cerberus-host/cerberus/abi"
 
-// Blob returns a committed blob. One that was revoked is not there; see [View.Revoked].
+// Blob returns a committed blob. One that was revoked is not there.
 func (v *View) Blob(d abi.Digest) (Blob, bool) {
 	if b, ok := v.s.blobs[d]; ok && !b.revoked {
 		return b.clone(), true
 	}
 	return Blob{}, false
-}
-
-// Revoked reports whether a blob was revoked, while tasks that ended still name it.
-func (v *View) Revoked(d abi.Digest) bool {
-	b, ok := v.s.blobs[d]
-	return ok && b.revoked
 }
 
 // Holds reports whether a node is recorded as a holder of a blob. It does not copy the record,
@@ -59,17 +53,6 @@ func (v *View) ScarceBlobs(after abi.Digest, looked int) (list []Blob, next abi.
 	return v.scan(after, looked, func(b *Blob) bool {
 		dying := b.ExpiresMS != 0 && b.ExpiresMS <= v.s.nowMS && v.s.refs[b.Digest].all == 0
 		return !dying && len(b.Holders) < v.s.copiesWanted(b.Regions)
-	})
-}
-
-// HeldBlobs scans at most looked blobs after a digest. It returns those that a node is recorded to
-// hold and the cursor for the next call, which is zero at the end of the table.
-func (v *View) HeldBlobs(
-	node abi.Address, after abi.Digest, looked int,
-) (list []Blob, next abi.Digest) {
-	return v.scan(after, looked, func(b *Blob) bool {
-		_, has := b.holder(node)
-		return has
 	})
 }
 
