@@ -258,11 +258,8 @@ func TestObsoleteAndNewNodesFormNoCluster(t *testing.T) {
 		c := hosttest.StartCluster(t, time.Now, 2, func(_ int, o *host.Options) { change[0](o) })
 
 		var said logbook
-		i := c.Place(func(o *host.Options) {
-			change[1](o)
-			said.listen(o)
-		})
-		c.Begin(i, nil)
+		i := c.Place(said.listen)
+		c.Begin(i, change[1])
 		c.Await("the node to say why", func() bool { return said.has("install 0.8.0 or a later one") })
 
 		if nodeOf(t, c, 0, i) != nil {

@@ -263,7 +263,7 @@ func TestMalformedGarbledCalls(t *testing.T) {
 		"no rows":    {func(r *request) { r.Rows = 0 }, api.InvalidArgument},
 		"many rows":  {func(r *request) { r.Rows = 16384 }, api.InvalidArgument},
 		"unpaid row": {func(r *request) { r.Rows = 1 }, api.InputMismatch},
-		"no input":   {func(r *request) { r.Inputs = nil }, api.InputMismatch},
+		"no input":   {func(r *request) { r.Inputs = nil }, api.InvalidArgument},
 		"two inputs": {func(r *request) { r.Inputs = slices.Repeat(r.GetInputs(), 2) }, api.InputMismatch},
 		"name":       {func(r *request) { r.Inputs[0].Name = "x" }, api.InputMismatch},
 		"upload":     {func(r *request) { r.Inputs[0].Data = nil }, api.InputMismatch},

@@ -276,7 +276,7 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 		"input twice": {
 			func(r *request) { r.Inputs = append(r.Inputs, r.GetInputs()[0]) }, api.InputMismatch,
 		},
-		"no input": {func(r *request) { r.Inputs = nil }, api.InputMismatch},
+		"no input": {func(r *request) { r.Inputs = nil }, api.InvalidArgument},
 		"no zero":  {func(r *request) { r.Zero = nil }, api.InputMismatch},
 		"unseeded zero": {func(r *request) {
 			cts := must(fhe.ParseCiphertexts(f.Params, r.GetZero()))
