@@ -260,8 +260,8 @@ test-release: ## Run every test target that CI omits (hours), or only PART=N; li
 	PART='$(PART)' SKIP='$(SKIP)' RESUME='$(RESUME)' PYTHON='$(PYTHON)' exec tools/test-release.sh
 
 .PHONY: test-s3
-test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/bucket against it
-	go test -count=1 -v ./host/bucket
+test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/internal/bucket against it
+	go test -count=1 -v ./host/internal/bucket
 
 .PHONY: test-web
 test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its own (needs npm)
@@ -408,7 +408,7 @@ check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the packag
 		cmd/internal/bench/tables
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
-		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
+		python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
 		tools/site/build.py tools/site/python_api.py tools/lattice/estimate.py cmd/internal/bench/tables
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache examples/quote
 
@@ -463,7 +463,7 @@ brains: ## Rebuild the Brains that are embedded in the binary
 	go test -count=1 -run '^Test(Shipped|Guest)$$' ./cmd/internal/author/toolchain -update
 	go test -count=1 -run '^TestGuest$$' ./cmd/internal/language/convert ./cmd/internal/bert/oneround -update
 
-KERNELS    := fhe/cuda/driver/kernels
+KERNELS    := fhe/cuda/driver/internal/kernels
 CUDA_TOOLS := bin/cuda-tools
 
 .PHONY: cuda
@@ -779,7 +779,7 @@ test-node: $(NODE_TOOLS) ## Install the npm packages, and test them; SLOW=1 also
 	fi
 	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))' $(if $(SLOW),slow)
 
-# Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheels
+# Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheel
 # into the environment $(1).
 define install-wheels
 	go build -o bin/cerberus ./cmd/cerberus
@@ -787,7 +787,7 @@ define install-wheels
 	go run ./tools/release -only wheel -out bin/wheels -program bin/cerberus -targets host \
 		-python $(CURDIR)/$(PYTHON_TOOLS)/bin/python
 	$(PYTHON_TOOLS)/bin/python -m pip --python $(1) install --quiet --no-compile --no-index \
-		--force-reinstall --find-links bin/wheels cerberus-export
+		--force-reinstall --find-links bin/wheels cerberus-host
 endef
 
 # Runs the tests in python/tests/$(2) with the interpreter $(1).

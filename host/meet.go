@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/host/form"
-	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/internal/logbook"
 )
 
 // openMeeting makes this node's part in bringing nodes together.
@@ -16,7 +16,7 @@ func (n *Node) openMeeting() error {
 		Path: n.opts.path("promise"), Self: logbook.NodeRecord(n.record()), Endpoints: cfg.Join,
 		Peers: n.net.peers, Cluster: form.LogOf(n.book.Raft),
 		Now: n.opts.Now, Random: n.opts.Random, Log: n.opts.Log,
-		Level: n.net.levels.Known(),
+		Level: n.opts.knownLevel(), OldestLevel: n.opts.oldestLevel(),
 	}
 	if cfg.TokenFile == "" {
 		if !own.Cluster.Begun() {

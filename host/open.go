@@ -11,24 +11,24 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
-	"github.com/cerberus-host/cerberus/host/bucket"
-	"github.com/cerberus-host/cerberus/host/catalog"
-	"github.com/cerberus-host/cerberus/host/chores"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/engines"
-	"github.com/cerberus-host/cerberus/host/gauges"
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/internal/bucket"
+	"github.com/cerberus-host/cerberus/host/internal/catalog"
+	"github.com/cerberus-host/cerberus/host/internal/chores"
+	"github.com/cerberus-host/cerberus/host/internal/gauges"
+	"github.com/cerberus-host/cerberus/host/internal/library"
+	"github.com/cerberus-host/cerberus/host/internal/logbook"
+	"github.com/cerberus-host/cerberus/host/internal/page"
+	"github.com/cerberus-host/cerberus/host/internal/pulse"
+	"github.com/cerberus-host/cerberus/host/internal/service"
 	"github.com/cerberus-host/cerberus/host/internal/timekeeper"
-	"github.com/cerberus-host/cerberus/host/library"
-	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
-	"github.com/cerberus-host/cerberus/host/page"
-	"github.com/cerberus-host/cerberus/host/pulse"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/host/service"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/proofs/attest"
@@ -285,23 +285,35 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
+	pools := n.service.Pools(n.relay)
 	public, err := api.New(api.Config{
-		Nodes: n.service.Nodes, Blobs: n.service.Blobs, Brains: n.service.Brains,
-		Catalogue: n.service.Brains, Tasks: n.service.Tasks, Libraries: n.service.Libraries,
-		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: authenticate,
-		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
-		Language: n.language, Ready: func() bool { return n.accepting() == nil },
+		Nodes:       n.service.Nodes,
+		Blobs:       n.service.Blobs,
+		Brains:      n.service.Brains,
+		Tasks:       n.service.Tasks,
+		Libraries:   n.service.Libraries,
+		Accounts:    n.service.Accounts,
+		Checkpoints: n.service.Accounts,
+		Network:     n.service.Network,
+		Times:       n.service.Times(n.clock.Clock),
+		Vouchers:    n.service.Vouchers(n.vouchers),
+		Seals:       n.service.Seals(),
+		Member:      n.member,
+		Studies:     n.service.Studies(),
+		Exams:       n.service.Exams(),
+		Pools:       pools,
+		Workers:     pools,
+		Language:    n.language,
+		Talk:        n.language.ServeTalk,
 		Debug: n.service.Debug(func() (*cerberusv1.GetDiagnosticsResponse, error) {
 			return n.diagnostics(metrics)
 		}),
+
 		Interceptors: n.book.Tracer.Interceptors(),
-		Times:        n.service.Times(n.clock.Clock),
-		Seals:        n.service.Seals(),
-		Studies:      n.service.Studies(),
-		Member:       n.member,
-		Pools:        n.service.Pools(n.relay),
-		Exams:        n.service.Exams(),
-		Checkpoints:  n.service.Accounts,
+		Authenticate: authenticate,
+		Caller:       service.Signer,
+		Ready:        func() bool { return n.accepting() == nil },
+		Log:          n.opts.Log,
 		BuyerOf:      n.buyerOf(),
 	})
 	if err != nil {

@@ -65,6 +65,8 @@ func (b *backend) Voters(context.Context) ([]abi.Address, error) { return b.vote
 
 func (b *backend) Latest(context.Context) ([]*peerv1.Beat, error) { return b.beats, nil }
 
+func (*node) ReportLinks(abi.Address) peer.LinkReport { return peer.LinkReport{} }
+
 func (b *backend) ReadBlob(
 	_ context.Context, to abi.Address, d abi.Digest, offset int64, limit int,
 ) ([]byte, int64, error) {
@@ -161,7 +163,7 @@ func startAs(t testing.TB, members *membership, level uint32, answers http.Handl
 	n := &node{backend: &backend{}, key: testKey(t)}
 	members.Store(n.key.Address(), true)
 	own := identity.NewCertificates(n.key, time.Now)
-	levels := port.NewLevels(level)
+	levels := port.NewLevels(level, 0)
 	n.dialer = &port.Dialer{Certificates: own, Now: time.Now, Levels: levels}
 	n.port, err = port.New(port.Config{
 		Listener: l, Certificates: own, Now: time.Now, Member: members.has,

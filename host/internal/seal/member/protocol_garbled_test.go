@@ -141,7 +141,7 @@ func (w *garbledWorld) cosign(req *cerberusv1.RunRequest, first *cerberusv1.RunR
 func (w *garbledWorld) offer() *cerberusv1.GetQuotaResponse {
 	m := w.members[0]
 	req := &cerberusv1.GetQuotaRequest{Call: callOf(m, w.seal)}
-	return must(m.GetQuota(w.t.Context(), w.caller(alice()), req))
+	return must(m.GetQuota(w.as(w.t.Context(), alice()), req))
 }
 
 // expectRefusal checks that the first member refuses a request, and keeps no count or memory.
@@ -263,7 +263,7 @@ func TestMalformedGarbledCalls(t *testing.T) {
 		"no rows":    {func(r *request) { r.Rows = 0 }, api.InvalidArgument},
 		"many rows":  {func(r *request) { r.Rows = 16384 }, api.InvalidArgument},
 		"unpaid row": {func(r *request) { r.Rows = 1 }, api.InputMismatch},
-		"no input":   {func(r *request) { r.Inputs = nil }, api.InputMismatch},
+		"no input":   {func(r *request) { r.Inputs = nil }, api.InvalidArgument},
 		"two inputs": {func(r *request) { r.Inputs = slices.Repeat(r.GetInputs(), 2) }, api.InputMismatch},
 		"name":       {func(r *request) { r.Inputs[0].Name = "x" }, api.InputMismatch},
 		"upload":     {func(r *request) { r.Inputs[0].Data = nil }, api.InputMismatch},

@@ -168,7 +168,7 @@ func (w *brainWorld) run(
 	member int, s *seal.Signed, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
 	req.Call = callOf(w.members[member], s)
-	return w.members[member].Run(w.t.Context(), w.caller(alice()), req)
+	return w.members[member].Run(w.as(w.t.Context(), alice()), req)
 }
 
 func TestRunAnswersOrSigns(t *testing.T) {
@@ -276,7 +276,7 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 		"input twice": {
 			func(r *request) { r.Inputs = append(r.Inputs, r.GetInputs()[0]) }, api.InputMismatch,
 		},
-		"no input": {func(r *request) { r.Inputs = nil }, api.InputMismatch},
+		"no input": {func(r *request) { r.Inputs = nil }, api.InvalidArgument},
 		"no zero":  {func(r *request) { r.Zero = nil }, api.InputMismatch},
 		"unseeded zero": {func(r *request) {
 			cts := must(fhe.ParseCiphertexts(f.Params, r.GetZero()))
