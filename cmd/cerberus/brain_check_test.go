@@ -14,11 +14,11 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
+	"github.com/cerberus-host/cerberus/test/hostile"
 )
 
 // crafts are the ways in which a script spoils a built module: what is done to its code, or

@@ -27,9 +27,6 @@ type Comparison = Table[Operation]
 // Savings is what one area measured of the compiler, a [Saving] for each Program.
 type Savings = Table[Saving]
 
-// Libraries is what one area measured of collections of texts, a [Library] for each size.
-type Libraries = Table[Library]
-
 // Imports is what one area measured of trained models, an [Import] for each.
 type Imports = Table[Import]
 
@@ -55,7 +52,7 @@ type Table[R Kind] struct {
 
 // Kind is a kind of rows.
 type Kind interface {
-	Row | Operation | Saving | Library | Import | Peer
+	Row | Operation | Saving | Import | Peer
 	fmt.Stringer
 	// name is unique in a table, cells are what people see of the row.
 	name() string
@@ -73,13 +70,6 @@ type Row struct {
 	Asked string `json:"asked"`
 	// Reference is what the same run measured for comparison, or how; empty for none.
 	Reference string `json:"reference"`
-	// Answers are those that the value was measured with; 0 where it is about something else.
-	Answers int `json:"answers,omitempty"`
-	// NodeWork and ClientWork are the processor time of all these answers, in seconds.
-	NodeWork   float64 `json:"node_work_s,omitempty"`
-	ClientWork float64 `json:"client_work_s,omitempty"`
-	// Ratio is the value over that of the released program, 0 if that was not measured.
-	Ratio float64 `json:"ratio,omitempty"`
 }
 
 // Amount is the value with its unit.
@@ -114,13 +104,10 @@ func (f *Table[R]) OnAdd(told func(R)) { f.added = told }
 func (f *Table[R]) Add(r R) {
 	switch r := any(&r).(type) {
 	case *Row:
-		r.Value, r.Ratio = rounded(r.Value), rounded(r.Ratio)
-		r.NodeWork, r.ClientWork = rounded(r.NodeWork), rounded(r.ClientWork)
+		r.Value = rounded(r.Value)
 	case *Operation:
 		r.NS, r.ReferenceNS, r.Ratio = rounded(r.NS), rounded(r.ReferenceNS), rounded(r.Ratio)
 	case *Saving:
-		*r = r.rounded()
-	case *Library:
 		*r = r.rounded()
 	case *Import:
 		*r = r.rounded()

@@ -121,3 +121,5 @@ func elapsed(ms float64) string {
 
 // NewImports begins the table of the area that imports trained models.
 func NewImports(area string, now time.Time) *Table[Import] { return begin[Import](area, now) }
+
+func kilobytes(n int64) string { return fmt.Sprintf("%d KB", (n+500)/1000) }

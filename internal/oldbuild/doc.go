@@ -1,6 +1,5 @@
 // Package oldbuild builds the cerberus binary of an earlier commit from this repository's history;
-// see [Program]. `make test-upgrade` upgrades clusters from such binaries, and `cerberus bench
-// questions` uses one as its baseline.
+// see [Program]. `make test-upgrade` upgrades clusters from such binaries.
 //
 // It requires git, the go command and a clone that contains the commit.
 package oldbuild

@@ -10,9 +10,6 @@ import (
 	"path/filepath"
 )
 
-// Release is the commit of the first release, the baseline of the benchmarks.
-const Release = "73d09b4"
-
 // ErrCommit is returned when the commit is missing from the history.
 var ErrCommit = errors.New("this clone lacks the commit; get it with: git fetch --unshallow")
 

@@ -55,8 +55,7 @@ func TestNoOtherPackageSamplesMatrices(t *testing.T) {
 		// The list has these.
 		"fhe", "fhe/lattigo", "fhe/scan", "internal/language/mask",
 		// These make inputs for tests and benchmarks, and protect nothing.
-		"cmd/internal/bench/rangecircuit", "fhe/fhetest", "fhe/known", "fhe/lattigo/yardstick",
-		"host/challenge",
+		"fhe/fhetest", "fhe/known", "fhe/lattigo/yardstick", "host/challenge",
 	}
 
 	tree := os.DirFS(root)

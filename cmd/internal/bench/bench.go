@@ -22,40 +22,17 @@ var ErrArea = errors.New("no such area")
 
 // Options say what to measure. Now and Out are required.
 type Options struct {
-	// Areas are names of [Areas]; none means all but those that need a GPU or trained models.
+	// Areas are names of [Areas]; none means fhe and squeeze, which need no GPU and no model.
 	Areas []string
-	// Brains is the folder of built Brains, which every area but raft and cluster
-	// needs; empty means those that ship.
+	// Brains is the folder of built Brains, which every area but import needs; empty means those
+	// that ship.
 	Brains string
 	// Record, if not empty, is the folder that AREA.json is written to.
 	Record string
 	// Profile, if not empty, is the file that a profile of the processor is written to.
 	Profile string
-	// Baseline states the key switch that area proofs compares with as a range-check circuit
-	// in the ring of the Brains, which takes minutes, in place of a small one.
-	Baseline bool
-	// Predict has area squeeze compare predicted with measured times of random Programs, in place
-	// of what the compiler saves.
-	Predict bool
 	// Block measures a transformer block in area squeeze, too, which takes minutes and gigabytes.
 	Block bool
-	// Large measures a million passages in area library and ten million entries in area sealed, too,
-	// which takes minutes and gigabytes.
-	Large bool
-	// Asks is the number of questions of each kind in areas node, library, clients and sealed.
-	Asks int
-	// People is the size of the poll in area study; 0 leaves it out.
-	People int
-	// Program is the command whose nodes area questions asks for attested answers, a built cerberus;
-	// empty leaves these rows out.
-	Program string
-	// Released is the released program that they are compared with; empty means one that is built
-	// from the history of this program's source, if that is here.
-	Released string
-	// Models are those of area language; none means SmolLM2-135M-Instruct.
-	Models []Model
-	// Home is the directory in whose cache area library keeps sentence encoders.
-	Home string
 	// JSON prints each area as one JSON document in place of a table.
 	JSON bool
 	// Compiler is the command of a process that compiles a module, as in the sandbox's
@@ -76,16 +53,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	for i, a := range chosen {
-		if a.save != nil && o.Predict {
-			chosen[i] = area{name: "predictions", measure: measurePredictions, plain: true}
-		}
-	}
-	b := &bench{
-		asks: o.Asks, baseline: o.Baseline, block: o.Block, large: o.Large, compiler: o.Compiler,
-		program: o.Program, released: o.Released, models: o.Models, home: o.Home, log: o.Log,
-		people: o.People,
-	}
+	b := &bench{block: o.Block, compiler: o.Compiler, log: o.Log}
 	if slices.ContainsFunc(chosen, func(a area) bool { return !a.plain }) {
 		if b.brains, err = readBrains(o.Brains); err != nil {
 			return err
@@ -119,13 +87,7 @@ func (b *bench) run(ctx context.Context, a area, o Options) error {
 	if a.compare != nil {
 		return fill(ctx, b, o, benchfile.NewComparison(a.name, o.Now()), a.compare)
 	}
-	if a.search != nil {
-		return fill(ctx, b, o, benchfile.NewLibraries(a.name, o.Now()), a.search)
-	}
-	if a.models != nil {
-		return fill(ctx, b, o, benchfile.NewImports(a.name, o.Now()), a.models)
-	}
-	return fill(ctx, b, o, benchfile.New(a.name, o.Now()), a.measure)
+	return fill(ctx, b, o, benchfile.NewImports(a.name, o.Now()), a.models)
 }
 
 // fill has the rows of a file measured and publishes them.
@@ -149,19 +111,9 @@ func fill[R benchfile.Kind](
 type bench struct {
 	brains   []plugins.Brain
 	scratch  string
-	home     string
-	asks     int
-	people   int
-	baseline bool
 	block    bool
-	large    bool
 	compiler []string
-	models   []Model
-	// program and released are the commands whose nodes area questions asks.
-	program, released string
-	log               io.Writer
-	// forJS are the Brains' proofs, which area proofs verifies in two ways.
-	forJS []jsCase
+	log      io.Writer
 }
 
 // sayf tells what is being measured.
@@ -171,18 +123,12 @@ func (b *bench) sayf(format string, args ...any) {
 	}
 }
 
-// area is a group of figures that one file records.
+// area is a group of figures that one file records. It has one of the three functions.
 type area struct {
 	name    string
-	measure func(context.Context, *bench, *benchfile.File) error
-	// compare takes the place of measure in an area that compares engines.
 	compare func(context.Context, *bench, *benchfile.Comparison) error
-	// save takes the place of measure in the area that measures the compiler.
-	save func(context.Context, *bench, *benchfile.Savings) error
-	// search takes the place of measure in the area that measures collections of texts.
-	search func(context.Context, *bench, *benchfile.Libraries) error
-	// models takes the place of measure in the area that imports trained models.
-	models func(context.Context, *bench, *benchfile.Imports) error
+	save    func(context.Context, *bench, *benchfile.Savings) error
+	models  func(context.Context, *bench, *benchfile.Imports) error
 	// plain areas need no Brains.
 	plain bool
 	// named areas are measured only if they are asked for.
@@ -191,22 +137,10 @@ type area struct {
 
 func areas() []area {
 	return []area{
-		{name: "sandbox", measure: measureSandbox},
 		{name: "fhe", compare: measureEngines},
 		{name: "squeeze", save: measureSqueeze},
-		{name: "questions", measure: measureQuestions},
-		{name: "proofs", measure: measureProofs},
-		{name: "raft", measure: measureRaft, plain: true},
-		{name: "cluster", measure: measureCluster, plain: true},
-		{name: "node", measure: measureNode},
-		{name: "library", search: measureLibraries, plain: true},
-		{name: "network", measure: measureNetwork, plain: true},
-		{name: "language", measure: measureLanguage, plain: true, named: true},
-		{name: "clients", measure: measureClients, plain: true, named: true},
 		{name: "gpu", compare: measureGPU, named: true},
 		{name: "import", models: measureImport, plain: true, named: true},
-		{name: "sealed", measure: measureSealed, named: true},
-		{name: "study", measure: measureStudy, plain: true, named: true},
 	}
 }
 

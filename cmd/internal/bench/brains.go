@@ -27,8 +27,6 @@ type question struct {
 	// label tells the questions of one Brain apart in figures.
 	label   string
 	request string
-	// asked bounds are those that the project sets itself for this question.
-	executeAsked, uploadAsked string
 }
 
 // questions returns the requests to a Brain that figures are measured with; none for one
@@ -36,20 +34,18 @@ type question struct {
 func questions(brain string) []question {
 	const review = `{"text":"a joy from start to end , with a heart as big as its jokes"}`
 	all := []question{
-		{"sentiment", "sentiment", review, "<= 5 ms", "<= 300 KB"},
-		{"sentiment-large", "sentiment-large", review, "", "<= 1500 KB"},
+		{"sentiment", "sentiment", review},
+		{"sentiment-large", "sentiment-large", review},
 		{
 			"medical", "medical, breast", `{"exam":"breast","features":{"radius_mean":20.6,` +
 				`"texture_mean":25.1,"perimeter_mean":136,"area_mean":1320,"concavity_mean":0.21}}`,
-			"<= 400 ms", "",
 		},
 		{
 			"medical", "medical, heart", `{"exam":"heart","features":{"age":45,"sex":0,"cp":3,` +
 				`"trestbps":118,"chol":205,"thalach":170,"oldpeak":0}}`,
-			"<= 400 ms", "",
 		},
-		{"digits", "digits", picture(), "<= 1500 ms", ""},
-		{blockBrain, blockBrain, `{"seed":1}`, "", ""},
+		{"digits", "digits", picture()},
+		{blockBrain, blockBrain, `{"seed":1}`},
 	}
 	return slices.DeleteFunc(all, func(q question) bool { return q.brain != brain })
 }

@@ -1,14 +1,7 @@
-// Package bench implements the benchmarks of `cerberus bench`, grouped by area: sandbox overhead,
-// operations on ciphertexts, raft log throughput on one node and in a cluster, and the end-to-end
-// cost of querying a Brain or a library on local nodes.
+// Package bench implements `cerberus bench`, which measures a user's own machine or model. Area fhe
+// compares the native engine with Lattigo, gpu the GPU engine with the native one, squeeze the
+// compiler's Plans with its baseline, and import gives the costs of trained models.
 //
-// [Run] prints a table or JSON, and writes the result files in docs/benchmarks. Where possible, it
-// measures a baseline in the same run. It needs built Brains (`make build`).
-//
-// [MeasurePeers] compares the engine with OpenFHE, SEAL and Lattigo for `make bench-peers`.
-//
-// # Caveats
-//
-// Durations are wall-clock times; on a busy machine, read the minima and the CPU times. Client and
-// node share one process, so that a profile shows both.
+// [Run] prints a table or JSON, and can record the files of docs/benchmarks. Measurements of nodes
+// and clients are Go benchmarks, in test/bench and beside the code that they time.
 package bench

@@ -25,6 +25,8 @@ const (
 	ModelsFolder = "CERBERUS_MODELS"
 	// importedBudget is the time for the runs of one model's Plan.
 	importedBudget = time.Second
+	// openingSize is the number of elements of an opened vector in a cluster's setup.
+	openingSize = 8192
 )
 
 // measureImport imports trained models, a row for each. One that is refused has its reason.

@@ -3,28 +3,13 @@ package bench
 import (
 	"context"
 	"errors"
-	"slices"
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/fhe/lattigo/yardstick"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
-
-func TestRank(t *testing.T) {
-	s := samples{50, 20, 10, 40, 30}
-	for p, want := range map[float64]time.Duration{0: 10, 0.2: 10, 0.5: 30, 0.81: 50, 1: 50} {
-		if got := s.rank(p); got != want {
-			t.Errorf("rank %v is %d, want %d", p, got, want)
-		}
-	}
-	if s[0] != 50 {
-		t.Error("the samples were put in order")
-	}
-	if (samples{}).median() != 0 {
-		t.Error("no samples have a median")
-	}
-}
 
 func TestRepeat(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -45,18 +30,16 @@ func TestRepeat(t *testing.T) {
 }
 
 func TestChooseAreas(t *testing.T) {
-	got, err := chooseAreas([]string{"raft", "fhe"})
-	if err != nil || len(got) != 2 || got[0].name != "raft" || got[1].name != "fhe" {
+	got, err := chooseAreas([]string{"gpu", "fhe"})
+	if err != nil || len(got) != 2 || got[0].name != "gpu" || got[1].name != "fhe" {
 		t.Errorf("%v, error %v", got, err)
 	}
 	// Those that need a GPU or models are measured only if somebody asks for them.
-	if got, err := chooseAreas(nil); err != nil || len(got) != len(areas())-6 ||
-		slices.ContainsFunc(got, func(a area) bool {
-			return a.name == "gpu" || a.name == "import" || a.name == "language"
-		}) {
+	got, err = chooseAreas(nil)
+	if err != nil || len(got) != 2 || got[0].name != "fhe" || got[1].name != "squeeze" {
 		t.Errorf("%v, error %v", got, err)
 	}
-	for _, areas := range [][]string{{""}, {"none"}, {"raft", "none"}} {
+	for _, areas := range [][]string{{""}, {"none"}, {"gpu", "none"}} {
 		if _, err := chooseAreas(areas); !errors.Is(err, ErrArea) {
 			t.Errorf("%q: error %v", areas, err)
 		}
@@ -113,12 +96,12 @@ func TestImpossibleTimes(t *testing.T) {
 		once := func() error {
 			runs++
 			if runs <= test.busy*roundsMin {
-				now += operationsMore * time.Millisecond
+				now += yardstick.Repeats * time.Millisecond
 			}
 			return takes(time.Millisecond)()
 		}
 		c := contender{clock: clock, reference: clock}
-		ours, theirs, err := c.race(t.Context(), once, takes((1+operationsMore)*time.Millisecond),
+		ours, theirs, err := c.race(t.Context(), once, takes((1+yardstick.Repeats)*time.Millisecond),
 			takes(time.Second), time.Millisecond/2)
 		if !errors.Is(err, test.err) {
 			t.Errorf("%d busy races: %v", test.busy, err)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/known"
@@ -14,75 +13,11 @@ import (
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
-// operation is a kind of work that both an engine and Lattigo's evaluator can be timed at.
-type operation struct {
-	name string
-	// prepare makes the operands, do the operation at the top level, on transformed operands, which
-	// is the form that Lattigo's evaluator keeps.
-	prepare func(b *known.PlanBuilder, x, y fhe.Reg) (fhe.Reg, fhe.Reg)
-	do      func(b *known.PlanBuilder, x, y fhe.Reg) fhe.Reg
-	// yardstick runs Lattigo's.
-	yardstick func(*yardstick.Yardstick) error
-}
-
-func operations() []operation {
-	fresh := func(_ *known.PlanBuilder, x, y fhe.Reg) (fhe.Reg, fhe.Reg) { return x, y }
-	mulRelin := func(b *known.PlanBuilder, x, y fhe.Reg) fhe.Reg {
-		return b.Unary(fhe.StepRelin, b.Binary(fhe.StepTensor, x, y))
-	}
-	return []operation{
-		{name: "MulRelin", prepare: fresh, do: mulRelin, yardstick: (*yardstick.Yardstick).MulRelin},
-		{
-			name: "Rotate", prepare: fresh, do: func(b *known.PlanBuilder, x, _ fhe.Reg) fhe.Reg {
-				return b.Rotate(x, fhe.NoReg, b.Plan.Params.GaloisElement(1))
-			},
-			yardstick: (*yardstick.Yardstick).Rotate,
-		},
-		{
-			name: "Rescale", prepare: func(b *known.PlanBuilder, x, y fhe.Reg) (fhe.Reg, fhe.Reg) {
-				return mulRelin(b, x, y), y
-			},
-			do: func(b *known.PlanBuilder, x, _ fhe.Reg) fhe.Reg {
-				return b.Unary(fhe.StepRescale, x)
-			},
-			yardstick: (*yardstick.Yardstick).Rescale,
-		},
-	}
-}
-
-// operationsMore is by how many operations the longer of two Plans exceeds the shorter one. Their
-// difference in time is that of these operations, whatever runs at once.
-const operationsMore = 8
-
 // racesMax is how often an operation is timed before the machine counts as too busy.
 const racesMax = 5
 
 // ErrBusy is returned when a machine does too much else to be measured.
 var ErrBusy = errors.New("the machine is too busy to benchmark; stop other processes and retry")
-
-// plan is a Plan that does the operation count times. All of them add the same number of results up
-// and multiply and rotate the sum, so that they need the same keys.
-func (o operation) plan(p *fhe.Params, count int) *known.PlanBuilder {
-	return o.planAt(p, count, known.HalfBits(p))
-}
-
-// planAt is plan with operands at the scale 2^scaleBits.
-func (o operation) planAt(p *fhe.Params, count, scaleBits int) *known.PlanBuilder {
-	b, half := known.NewPlanBuilder(p, abi.PackSlots), known.HalfBits(p)
-	x, y := o.prepare(b, b.Input(p.MaxLevel(), scaleBits), b.Input(p.MaxLevel(), scaleBits))
-	results := make([]fhe.Reg, count)
-	for i := range results {
-		results[i] = o.do(b, x, y)
-	}
-	sum := results[0]
-	for i := range operationsMore {
-		sum = b.Binary(fhe.StepAdd, sum, results[(i+1)%count])
-	}
-	b.Output(b.Rotate(sum, fhe.NoReg, p.GaloisElement(1)))
-	z := b.Input(0, half)
-	b.Output(b.Unary(fhe.StepRelin, b.Binary(fhe.StepTensor, z, z)))
-	return b
-}
 
 // operationsCase has what all operations on one parameter set need, and Lattigo's evaluator for it.
 type operationsCase struct {
@@ -99,7 +34,7 @@ func newOperationsCase(params string) (c *operationsCase, err error) {
 	if c.reference, err = yardstick.New(c.params); err != nil {
 		return nil, err
 	}
-	c.keys, err = known.UniformKeys(c.params, operations()[0].plan(c.params, 1).Plan.KeyNeed())
+	c.keys, err = known.UniformKeys(c.params, yardstick.Operations()[0].Plan(c.params, 1).Plan.KeyNeed())
 	return c, err
 }
 
@@ -127,22 +62,22 @@ func (c *contender) measureOperations(
 	if err != nil {
 		return err
 	}
-	for _, op := range operations() {
-		once, err := o.run(ctx, c.engine, keys, op.plan(o.params, 1))
+	for _, op := range yardstick.Operations() {
+		once, err := o.run(ctx, c.engine, keys, op.Plan(o.params, 1))
 		if err != nil {
 			return err
 		}
-		often, err := o.run(ctx, c.engine, keys, op.plan(o.params, 1+operationsMore))
+		often, err := o.run(ctx, c.engine, keys, op.Plan(o.params, 1+yardstick.Repeats))
 		if err != nil {
 			return err
 		}
 		row := benchfile.Operation{
-			Op: op.name, LogN: o.params.LogN(), Limbs: o.params.QCount(), Special: o.params.PCount(),
+			Op: op.Name, LogN: o.params.LogN(), Limbs: o.params.QCount(), Special: o.params.PCount(),
 		}
 		ours, theirs, err := c.race(ctx, once, often,
-			func() error { return op.yardstick(o.reference) }, c.floor(f, row))
+			func() error { return op.Run(o.reference) }, c.floor(f, row))
 		if err != nil {
-			return fmt.Errorf("%s: %w", op.name, err)
+			return fmt.Errorf("%s: %w", op.Name, err)
 		}
 		c.add(f, row, samples{ours}, theirs)
 	}
@@ -174,7 +109,7 @@ func (c *contender) race(
 		}); err != nil {
 			return 0, nil, err
 		}
-		if ours = (long.least() - short.least()) / operationsMore; floor == 0 || ours >= floor {
+		if ours = (long.least() - short.least()) / yardstick.Repeats; floor == 0 || ours >= floor {
 			return max(ours, 1), theirs, nil
 		}
 	}

@@ -3,8 +3,10 @@ package bench
 import (
 	"context"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/plugins"
@@ -30,10 +32,15 @@ func (b *bench) withBlock(ctx context.Context) (*bench, error) {
 }
 
 func (b *bench) buildBlock(ctx context.Context) ([]plugins.Brain, error) {
-	source, err := runGo(ctx, "", nil, "list", "-f", "{{.Dir}}", blockPackage)
+	var problems strings.Builder
+	list := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", blockPackage)
+	list.Stderr = &problems
+	listed, err := list.Output()
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("go list: %w: %.200s", err, strings.TrimSpace(problems.String()))
 	}
+
+	source := strings.TrimSpace(string(listed))
 	out := filepath.Join(b.scratch, "block")
 	_, err = toolchain.Build(ctx, toolchain.BuildOptions{Dir: source, Out: out, Compiler: b.compiler})
 	if err != nil {

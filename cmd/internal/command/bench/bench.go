@@ -14,18 +14,15 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-const benchLong = `Bench measures this machine and prints each figure with its value, unit and
-target, and a baseline from the same run. Without arguments it runs every area
-except clients, gpu, import, language, sealed and study, which takes several
-minutes. Progress goes to standard error. After a failure, the completed figures
-are printed but not recorded.
-
-docs/benchmarks lists the requirements and options of each area.`
+const benchLong = `Bench measures this machine and prints each figure beside a baseline from the
+same run. Without arguments it runs fhe and squeeze, which takes a few minutes.
+Area gpu needs a GPU, and import needs the directory CERBERUS_MODELS, with
+model.onnx and rows.csv in each subdirectory. Progress goes to standard error.
+After a failure, the completed figures are printed but not recorded.`
 
 // New returns the hidden command "cerberus bench".
 func New(env *cli.Env) *cobra.Command {
 	var o bench.Options
-	var models []string
 	c := &cobra.Command{
 		Use:   "bench [" + strings.Join(bench.Areas(), "|") + "]...",
 		Short: "Run benchmarks on this machine",
@@ -39,22 +36,13 @@ func New(env *cli.Env) *cobra.Command {
 			o.JSON = env.JSON
 			o.Out = env.Out
 			o.Now = time.Now
-			for _, m := range models {
-				source, gguf, _ := strings.Cut(m, "=")
-				o.Models = append(o.Models, bench.Model{Source: source, GGUF: gguf})
-			}
-
 			o.Compiler = cli.CompilerCommand()
-			if o.Compiler != nil {
-				o.Program = o.Compiler[0]
-			}
 
 			o.Log = io.Discard
 			if !env.Quiet {
 				o.Log = env.Err
 			}
 
-			o.Home = env.Home
 			err := bench.Run(c.Context(), o)
 			if errors.Is(err, bench.ErrArea) {
 				return usage.Wrap(err)
@@ -67,18 +55,6 @@ func New(env *cli.Env) *cobra.Command {
 	flags.StringVar(&o.Brains, "brains", modules.DefaultDir(), "directory of built Brains")
 	flags.StringVar(&o.Record, "record", "", "write results to AREA.json in this directory")
 	flags.StringVar(&o.Profile, "cpuprofile", "", "write a CPU profile to this file")
-	flags.BoolVar(&o.Baseline, "baseline", false,
-		"proofs: run the range-check circuit in the Brains' ring")
-	flags.BoolVar(&o.Predict, "predict", false,
-		"squeeze: compare predicted and measured times of random Programs")
 	flags.BoolVar(&o.Block, "block", false, "squeeze: also measure the transformer block")
-	flags.BoolVar(&o.Large, "large", false, "library, sealed: also measure the largest size")
-	flags.StringVar(&o.Released, "released", "",
-		"questions: binary of release 73d09b4 (default: built from the git history)")
-	flags.StringArrayVar(&models, "model", nil,
-		"language: hub name or directory (default: SmolLM2-135M-Instruct)")
-	flags.IntVar(&o.Asks, "asks", 50,
-		"node, library, clients, sealed: number of questions of each kind")
-	flags.IntVar(&o.People, "people", 10_000, "study: number of people in the poll, or 0 for none")
 	return c
 }

@@ -1,4 +1,4 @@
-// Command peak generates the loops with which package cmd/internal/bench/peak measures the limits
+// Command peak generates the loops with which package tools/peers/peak measures the limits
 // of a core. They use physical registers, because most of their results are never read.
 package main
 
