@@ -66,17 +66,17 @@ linters:
             - pkg: github.com/tuneinsight/lattigo
               desc: only fhe/lattigo uses the FHE library
         wazero:
-          files: ["!**/host/runtime/**", "!**/cmd/internal/{bench,library/documents}/**", "!**/test/simulate/**", "!$test"]
+          files: ["!**/host/runtime/**", "!**/cmd/internal/library/documents/**", "!**/test/simulate/**", "!$test"]
           deny:
             - pkg: github.com/tetratelabs/wazero
-              desc: only host/runtime runs guests; benchmarks, simulation and the PDF reader use the runtime directly
+              desc: only host/runtime runs guests; the simulation and the PDF reader use the runtime directly
         raft:
-          files: ["!**/raftstore/*.go", "!**/cmd/internal/bench/{hostile/*_test.go,baseline/*.go}"]
+          files: ["!**/raftstore/*.go", "!**/test/hostile/*_test.go"]
           deny:
             - pkg: github.com/hashicorp/raft
               desc: only raftstore uses raft
         bbolt:
-          files: ["!**/raftstore/*.go", "!**/host/internal/seal/member/*.go", "!**/cmd/internal/bench/{hostile/*_test.go,baseline/*.go}"]
+          files: ["!**/raftstore/*.go", "!**/host/internal/seal/member/*.go"]
           deny:
             - pkg: go.etcd.io/bbolt
               desc: only the log and the counts of a member are in bbolt
@@ -130,12 +130,10 @@ linters:
           list-mode: strict
           allow: [$gostd, github.com/cerberus-host/cerberus/sdk-wasm/go]
         random:
-          # The simulation and the benchmarks' texts and tables are derived from a seed.
+          # The simulation is derived from a seed.
           files:
             - "!$test"
             - "!**/test/simulate/engine.go"
-            - "!**/cmd/internal/bench/library_texts.go"
-            - "!**/cmd/internal/bench/clients_tables.go"
             - "!**/internal/forest/foresttest/*.go"
             # An import simulates rounding errors from a fixed seed. Members draw nothing from it.
             - "!**/cmd/internal/author/importer/draft/sealed.go"

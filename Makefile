@@ -406,11 +406,11 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 .PHONY: check-python
 check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
 	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python examples test/mcp tools/lattice tools/site $(PEERS) \
-		cmd/internal/bench/tables
+		tools/tables
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
 		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
-		tools/site/build.py tools/site/python_api.py tools/lattice/estimate.py cmd/internal/bench/tables
+		tools/site/build.py tools/site/python_api.py tools/lattice/estimate.py tools/tables
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache examples/quote
 
 SITE_TOOLS := $(TOOLS)/site
@@ -515,10 +515,10 @@ gpu-check: ## Check and time this machine's GPUs, and print a report; SHORT=1 us
 	fi
 
 .PHONY: bench
-bench: build ## Measure and write docs/benchmarks
-	bin/cerberus bench --large --record docs/benchmarks
+bench: build ## Measure the engine and the compiler, and write their files in docs/benchmarks
+	bin/cerberus bench --record docs/benchmarks
 
-PEERS     := cmd/internal/bench/peers
+PEERS     := tools/peers
 PEERS_ENV := bin/peers-env
 
 # No version of Python loads both wheels on every supported system, so each has its own environment.
@@ -542,13 +542,8 @@ bench-peers: $(PEERS_ENV)/openfhe/installed $(PEERS_ENV)/seal/installed ## Compa
 bench-peers-bootstrap: $(PEERS_ENV)/openfhe/installed ## Compare and record only bootstrapping
 	go run ./$(PEERS) -environments $(PEERS_ENV) -record docs/benchmarks -params ''
 
-bench-%: build ## Measure one area, such as fhe or proofs, and write nothing
+bench-%: build ## Measure one area, such as fhe or import, and write nothing
 	bin/cerberus bench $*
-
-.PHONY: sandbox-compare
-sandbox-compare: ## Run hostile modules in other hosts, too, and write the table of docs/security/sandbox.md
-	cd cmd/internal/bench/hostile/compare && go build -o $(CURDIR)/bin/compare .
-	go run ./cmd/internal/bench/hostile/table -compare $(CURDIR)/bin/compare -write docs/security/sandbox.md
 
 .PHONY: eval
 eval: build ## Score the Brains on their held-out data, plain and encrypted
@@ -684,7 +679,7 @@ test-service: ## Kill and freeze nodes, replicas of `cerberus serve`, Redis and 
 		exit 0
 	fi
 	go build -o bin/cerberus ./cmd/cerberus
-	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:cmd/internal/bench/tables
+	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:tools/tables
 	DATA='$(DATA)' START=$(START) OMP_NUM_THREADS=1 \
 		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/service
 
@@ -695,7 +690,7 @@ test-survey: ## Import 22 default models, and check that they get long blocks (3
 		exit 0
 	fi
 	go build -o bin/cerberus ./cmd/cerberus
-	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:cmd/internal/bench/tables
+	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:tools/tables
 	DATA='$(DATA)' OMP_NUM_THREADS=1 \
 		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/survey
 
