@@ -5,7 +5,8 @@ usage: imitate.py trees TABLE.csv [ANSWERS...]
 
 TABLE.csv has numbers and no header, with a label of 0 or 1 in its last column; default XGBoost is
 trained on half of it. MODEL is a fine-tuned classifier, BASE the model that it was tuned from, and
-each TSV file has the column "content". The script needs XGBoost, or torch and transformers.
+each TSV file has a header and the texts in its last column. The script needs XGBoost, or torch and
+transformers.
 """
 
 import sys
@@ -49,7 +50,7 @@ def bert(model: str, base: str, train_path: str, test_path: str) -> Trainer:
 
     def read(path: str) -> list[str]:
         table = pd.read_csv(path, sep="\t", quoting=3, keep_default_na=False)
-        return table["content"].sample(frac=1, random_state=1).tolist()
+        return table.iloc[:, -1].sample(frac=1, random_state=1).tolist()
 
     def logits(classifier: torch.nn.Module, texts: list[str]) -> torch.Tensor:
         tokens = tokenizer(texts, padding=True, truncation=True, max_length=64, return_tensors="pt")

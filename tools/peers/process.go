@@ -179,7 +179,9 @@ func (w *workerLibrary) enter(_ context.Context, op yardstick.Operation) ([]entr
 }
 
 // try times a call and checks its result. Smaller rings get more calls in about the same time.
-func (w *workerLibrary) try(op yardstick.Operation, s workerSetting, call string) (benchfile.Trial, error) {
+func (w *workerLibrary) try(
+	op yardstick.Operation, s workerSetting, call string,
+) (benchfile.Trial, error) {
 	const residuesPerTrial = 1 << 20
 	p := w.problem.params
 	reply, err := w.ask(workerRequest{

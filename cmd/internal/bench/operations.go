@@ -34,7 +34,9 @@ func newOperationsCase(params string) (c *operationsCase, err error) {
 	if c.reference, err = yardstick.New(c.params); err != nil {
 		return nil, err
 	}
-	c.keys, err = known.UniformKeys(c.params, yardstick.Operations()[0].Plan(c.params, 1).Plan.KeyNeed())
+
+	need := yardstick.Operations()[0].Plan(c.params, 1).Plan.KeyNeed()
+	c.keys, err = known.UniformKeys(c.params, need)
 	return c, err
 }
 
