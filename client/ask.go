@@ -5,7 +5,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/host/hostcall"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -113,24 +112,7 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	if err := b.agreed(); err != nil {
 		return nil, err
 	}
-	if b.sealed != nil {
-		return b.askSealed(ctx, request)
-	}
-	parsed, args, err := b.parse(request)
-	if err != nil {
-		return nil, err
-	}
-	task, err := b.runTask(ctx, []*hostcall.Request{parsed}, args, taskOptions{})
-	if err != nil {
-		return nil, err
-	}
-	replies, err := b.openTask(ctx, task)
-	b.client.settle(ctx, replies.Task, &replies.Cost) // also without an answer: the node sees the call
-	if err != nil {
-		return nil, noAnswer(err)
-	}
-	reply := replies.of(0)
-	return reply.result, reply.err
+	return b.way().ask(ctx, request)
 }
 
 // Plain answers the request by evaluating the registered Program on plaintext, on this

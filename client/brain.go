@@ -19,7 +19,6 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
-	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -138,6 +137,7 @@ type Brain struct {
 	language *languageBrain
 	// sealed is nil unless this is a sealed Brain, which has no model above and no info.
 	sealed *sealedBrain
+	traits sealTraits
 
 	mu     ctxmutex.Mutex
 	plans  map[planKey]*derived
@@ -277,19 +277,7 @@ func (b *Brain) load(ctx context.Context, ahead *preload) error {
 	if ahead.giveTo(b) {
 		return nil
 	}
-	if err := b.loadGuest(ctx, module); err != nil {
-		return base.SandboxError("load module", err)
-	}
-	if b.manifest.Model == nil || b.sealed != nil {
-		return nil
-	}
-	b.client.event(ctx, Event{Phase: phases.FetchModel})
-	model, err := b.client.conn.Cached(ctx, b.manifest.Model.Digest, b.manifest.Model.Bytes)
-	if err != nil {
-		return fmt.Errorf("fetch model: %w", err)
-	}
-	b.model = fhe.ReadModel(model)
-	return nil
+	return b.way().load(ctx, module)
 }
 
 // params returns a parameter set that is safe for encryption. Neither a node nor a Brain's author

@@ -69,7 +69,7 @@ func (b *Brain) deriveFor(ctx context.Context, args abi.Args, many bool) (*deriv
 	if d, ok := b.plans[key]; ok {
 		return d, nil
 	}
-	d, err := b.loadPlan(ctx, args, key)
+	d, err := b.way().plan(ctx, args, key)
 	if err != nil {
 		return nil, err
 	}
@@ -79,18 +79,6 @@ func (b *Brain) deriveFor(ctx context.Context, args abi.Args, many bool) (*deriv
 	}
 	b.plans[key] = d
 	return d, nil
-}
-
-// loadPlan returns the Plan from the cache or compiles it. A sealed Brain has only its face.
-func (b *Brain) loadPlan(ctx context.Context, args abi.Args, key planKey) (*derived, error) {
-	if b.sealed != nil {
-		return &derived{plan: b.sealed.plans.Plan()}, nil
-	}
-	// Recompile a cached Plan that is corrupt or no longer registered before blaming the node.
-	if d, err := b.cachedPlan(key); err == nil && b.checkRegistered(args, d) == nil {
-		return d, nil
-	}
-	return b.compile(ctx, args, key.many, b.checkRegistered)
 }
 
 // compile builds and stores a Plan that passes a check. It tries the newest compiler version first,

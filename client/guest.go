@@ -9,17 +9,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 )
 
-// loadGuest loads a module into the sandbox.
+// fastestGuest sets the fields that follow from a module's guest, and returns a function that loads
+// the fastest guest for it.
 //
 // The newest guest encodes and decodes an imported model much faster than the module's own, but
-// infer must run the published code. A sealed Brain runs no infer here, so it loads only the newest
-// guest. A public one loads that for its first table, and spares single questions its compilation.
-func (b *Brain) loadGuest(ctx context.Context, module []byte) (err error) {
+// infer must run the published code. A public Brain therefore loads the newest one for its first
+// table only, and spares single questions its compilation.
+func (b *Brain) fastestGuest(module []byte) func(context.Context) (*runtime.Module, error) {
 	taken := sync.OnceValue(func() *pack.Taken { return pack.Take(module) })
 	b.recipe = func() *recipe.Recipe { return followedRecipe(taken()) }
 	b.tables, b.form = make(map[string]*pace), b.requestForm()
 
-	loadFastest := func(ctx context.Context) (*runtime.Module, error) {
+	return func(ctx context.Context) (*runtime.Module, error) {
 		if b.recipe() == nil {
 			return b.client.sandbox.Load(ctx, module)
 		}
@@ -30,15 +31,6 @@ func (b *Brain) loadGuest(ctx context.Context, module []byte) (err error) {
 		}
 		return b.client.sandbox.Load(ctx, fastest)
 	}
-
-	if b.sealed != nil {
-		b.sandbox, err = loadFastest(ctx)
-		return err
-	}
-
-	b.loadTableGuest = loadFastest
-	b.sandbox, err = b.client.sandbox.Load(ctx, module)
-	return err
 }
 
 // lazyRecipe returns the value of [Brain.recipe] for a module.

@@ -37,11 +37,7 @@ func (b *Brain) askRow(ctx context.Context, table *Rows, i int) (*Result, error)
 		return b.Ask(ctx, table.List[i].Request)
 	}
 	if _, ok := table.ahead[i]; !ok {
-		ask := b.askAhead
-		if b.sealed != nil {
-			ask = b.askBlockAhead
-		}
-		if err := ask(ctx, table, i); err != nil {
+		if err := b.way().askAhead(ctx, table, i); err != nil {
 			return nil, err
 		}
 	}

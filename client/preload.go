@@ -63,7 +63,7 @@ func (c *Client) loadCached(ctx context.Context, digest abi.Digest) *Brain {
 	}
 
 	b := &Brain{client: c, module: digest, manifest: manifest, sealed: new(sealedBrain)}
-	if b.loadGuest(ctx, module) != nil {
+	if b.way().load(ctx, module) != nil {
 		return nil
 	}
 	return b

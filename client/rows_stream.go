@@ -118,9 +118,7 @@ func (b *Brain) AnswerShape(ctx context.Context) (AnswerShape, error) {
 	if b.language != nil {
 		return shape, nil
 	}
-	if b.sealed != nil {
-		shape.Model = b.fidelity()
-	}
+	shape.Model = b.traits.fidelity
 	shape.Fixed = b.manifest.Answer.Numbers != nil || b.recipe() != nil
 	for _, args := range b.manifest.Combinations() {
 		answer, err := b.zeroDecoder(ctx, args)(b.sandbox)

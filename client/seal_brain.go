@@ -57,30 +57,11 @@ func (b *Brain) Sealed() bool { return b.sealed != nil }
 
 // HasBlocks reports whether the Brain is sealed and answers the rows of a table in blocks. A block
 // counts and costs as much as its rows asked one by one, and takes much less time.
-func (b *Brain) HasBlocks() bool {
-	if b.sealed == nil {
-		return false
-	}
-	_, most := b.sealed.plans.BlockSize()
-	return most > 0 || b.sealed.garbles()
-}
+func (b *Brain) HasBlocks() bool { return b.traits.hasBlocks }
 
 // BlockRows returns the most rows that the Brain answers in one block, or 1 if it has no blocks.
 // A table is fastest if each [Stream] has many times as many rows.
-func (b *Brain) BlockRows() int {
-	if b.sealed == nil {
-		return 1
-	}
-	if b.sealed.onlyGarbles() {
-		return b.sealed.garbled.RowsMax()
-	}
-
-	_, most := b.sealed.plans.CallSize()
-	if b.sealed.garbles() {
-		most = max(most, b.sealed.garbled.RowsMax())
-	}
-	return most
-}
+func (b *Brain) BlockRows() int { return max(1, b.traits.blockRows) }
 
 // Sealed reports whether the Brain is sealed; see [Brain.Sealed].
 func (d *Description) Sealed() bool { return d.brain.Sealed() }
@@ -172,6 +153,7 @@ func (b *Brain) openSealed(
 	if err := b.isolate(name, opts); err != nil {
 		return nil, err
 	}
+	b.traits = sealedWay{b}.traits() // Isolation has chosen the protocol.
 	return b, nil
 }
 
@@ -210,6 +192,7 @@ func (b *Brain) loadFace(module []byte) error {
 	}
 
 	b.sealed.garbled = faces.Garbled
+	b.traits = sealedWay{b}.traits()
 	return nil
 }
 
@@ -240,13 +223,7 @@ func (b *Brain) largestErrors() map[string]float64 {
 
 // QuestionsMin returns the fewest questions that one call counts and costs. It exceeds 1 only for
 // the largest sealed forests, which answer nothing smaller than a block.
-func (b *Brain) QuestionsMin() int {
-	if b.sealed == nil || b.sealed.onlyGarbles() {
-		return 1
-	}
-	least, _ := b.sealed.plans.CallSize()
-	return least
-}
+func (b *Brain) QuestionsMin() int { return max(1, b.traits.questionsMin) }
 
 // Seal returns the newest known seal of a Brain, or nil if the Brain is public.
 func (b *Brain) Seal() *Seal {

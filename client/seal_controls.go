@@ -61,7 +61,7 @@ func (b *Brain) parseControls(ctx context.Context, s Stream) ([]control, error) 
 		_, size = b.sealed.plans.BlockSize()
 	}
 	switch {
-	case b.sealed != nil && b.sealed.onlyGarbles():
+	case b.OnlyGarbles():
 		return nil, fmt.Errorf("%w: controls are hidden in encrypted blocks; ask without controls, or "+
 			"without --garbled=always", ErrUsage)
 	case size < 2:

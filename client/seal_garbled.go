@@ -42,18 +42,13 @@ func (m GarbledMode) Check() error {
 
 // GarbledBytes returns the length of the answer to a garbled row, or 0 if the Brain's author has
 // not allowed those.
-func (b *Brain) GarbledBytes() int {
-	if b.sealed == nil || b.sealed.garbled == nil {
-		return 0
-	}
-	return b.sealed.garbled.AnswerBytes()
-}
+func (b *Brain) GarbledBytes() int { return b.traits.garbledBytes }
 
 // GarbledBytes is [Brain.GarbledBytes].
 func (d *Description) GarbledBytes() int { return d.garbledBytes }
 
 // OnlyGarbles reports whether the Brain is sealed, and was opened so that it never uses CKKS.
-func (b *Brain) OnlyGarbles() bool { return b.sealed != nil && b.sealed.onlyGarbles() }
+func (b *Brain) OnlyGarbles() bool { return b.traits.onlyGarbles }
 
 // checkGarbled refuses a Brain without garbled rows if its user relies on them.
 func (b *Brain) checkGarbled(name string, opts OpenOptions) error {

@@ -14,7 +14,7 @@ const ownKeyBytesMax = 16 << 20
 
 // OwnKeys reports whether [OpenOptions.Isolated] gives each question and stream its own CKKS keys.
 // Only the rows of one stream can then expose each other.
-func (b *Brain) OwnKeys() bool { return b.sealed != nil && b.sealed.ownKeys }
+func (b *Brain) OwnKeys() bool { return b.traits.ownKeys }
 
 // hasSmallKeys reports whether each stream can have its own keys.
 func (s *sealedBrain) hasSmallKeys() bool {

@@ -12,7 +12,7 @@ func (d *Description) RenewsKeys() bool { return d.renewsKeys }
 
 // RenewsKeys reports whether the Brain is sealed, and each of its keys covers at most 4,096 rows
 // or one long block. Otherwise nodes must see no result, and no action that depends on one.
-func (b *Brain) RenewsKeys() bool { return b.sealed != nil && b.sealed.plans.RenewsKeys() }
+func (b *Brain) RenewsKeys() bool { return b.traits.renewsKeys }
 
 // ReplaceKeys deletes a sealed Brain's secret keys from the store, and their key sets from the
 // cluster, so that the next question generates new ones. It returns the deleted keys. Other clients

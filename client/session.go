@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/members"
@@ -83,22 +84,8 @@ func (s *Session) Prepare(ctx context.Context) (err error) {
 		return fmt.Errorf("%w: %s is a language Brain, which has no keys to prepare", ErrUsage, b.name)
 	}
 
-	first := !s.exchange.Prepared()
-	if first {
-		if err := s.preparePlans(ctx); err != nil {
-			return err
-		}
-	}
-	if b.sealed != nil && !b.sealed.onlyGarbles() && !b.sealed.ownKeys {
-		if err := s.keys.PrepareKeys(ctx, first, b.sealed.garbles()); err != nil {
-			return err
-		}
-	}
-
-	if b.roundsScores() {
-		if err := b.prepareRenewedKeys(ctx); err != nil {
-			return err
-		}
+	if err := b.way().prepare(ctx, s, !s.exchange.Prepared()); err != nil {
+		return err
 	}
 
 	s.pool.reused.Store(true)
@@ -106,33 +93,17 @@ func (s *Session) Prepare(ctx context.Context) (err error) {
 	return nil
 }
 
-// preparePlans calibrates the module, and uploads the stored key's sets for a deep Brain.
-func (s *Session) preparePlans(ctx context.Context) error {
-	b := s.brain
-	for _, args := range b.manifest.Combinations() {
-		d, err := b.derive(ctx, args)
-		if err == nil {
-			_, err = b.budgetsFor(ctx, d, args, tableRowsMin)
-		}
-		if err == nil {
-			err = b.checkMemory(ctx, d)
-		}
-		if err != nil || b.sealed != nil {
-			return err
-		}
-		if b.roundsScores() {
-			continue
-		}
-
-		k, err := b.keysFor(ctx, d.plan)
-		if err == nil {
-			_, err = b.uploadAll(ctx, b.client.conn.Blobs, k, nil, new(Bytes))
-		}
-		if err != nil {
-			return err
-		}
+// preparePlan derives the Plan for some public arguments, and calibrates the module for its tables.
+func (b *Brain) preparePlan(ctx context.Context, args abi.Args) (*derived, error) {
+	d, err := b.derive(ctx, args)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+
+	if _, err := b.budgetsFor(ctx, d, args, tableRowsMin); err != nil {
+		return nil, err
+	}
+	return d, b.checkMemory(ctx, d)
 }
 
 // Members returns the number of a sealed Brain's members that are not known to be unusable, from

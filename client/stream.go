@@ -162,14 +162,7 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 		return err
 	}
 	defer log.Close()
-	if b.sealed != nil {
-		s.planner = b.newSealedStream(table, log, controls, nil)
-	} else {
-		s.planner = &publicStream{
-			brain: b, together: table.Together, journal: log, unconfirmed: make(map[int][]byte),
-			store: log.StoreID(), withdrawn: table.Withdrawn,
-		}
-	}
+	s.planner = b.way().newPlanner(table, log, controls)
 	pool := newWarmPool()
 	defer pool.close(context.WithoutCancel(ctx))
 	if table.Session != nil {

@@ -11,7 +11,7 @@ func (b *Brain) checkQuoting(table Stream) error {
 	switch {
 	case table.OnQuote == nil:
 		return nil
-	case b.sealed == nil || !b.sealed.onlyGarbles():
+	case !b.OnlyGarbles():
 		return fmt.Errorf("%w: OnQuote needs a sealed Brain that was opened with GarbledAlways, because "+
 			"the evidence of other answers would reveal a secret key", ErrUsage)
 	case table.Journal != "":

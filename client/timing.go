@@ -142,7 +142,7 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	pool, _ := ctx.Value(warmPoolKey{}).(*warmPool)
 
 	// With shared gas, a hostile guest could make one row fail because of the values of another.
-	if pool != nil && pool.isolated || b.sealed != nil && b.sealed.onlyGarbles() {
+	if pool != nil && pool.isolated || b.OnlyGarbles() {
 		s.left = uint64(of.count+of.extra)*s.each + uint64(of.errorRuns)*s.eachErrorRun
 		s.restart = func() {
 			s.module.EndSeries(ctx)

@@ -131,7 +131,7 @@ func wideModel(t *testing.T) *Brain {
 	source := `{"about":1,"languages":{"en":{"warn_missing":true,"inputs":{` + inputs[1:] + `}}}}`
 	b.texts, err = about.ParseSource([]byte(source), m)
 	check()
-	err = b.loadGuest(t.Context(), module)
+	err = b.way().load(t.Context(), module)
 	check()
 	return b
 }

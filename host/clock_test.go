@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/clock/clocktest"
@@ -77,7 +78,7 @@ func wantWrites(t *testing.T, n *hosttest.Node, now func() time.Time) {
 	if err := grantRole(t, admin); err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.Time(t.Context())
+	got, err := admin.New(c).Time(t.Context())
 	if off := time.UnixMilli(got.GetLogTimeMs()).Sub(now()); err != nil || off.Abs() > month/30 {
 		t.Fatalf("log time is off by %s (%v)", off, err)
 	}
@@ -111,7 +112,7 @@ func TestWrongClockOfALeader(t *testing.T) {
 	leader := c.Leader(0)
 	_, status := adminAt(t, c.Node(leader), time.Now)
 	c.Await("the leader has read all clocks", func() bool {
-		got, err := status.Time(t.Context())
+		got, err := admin.New(status).Time(t.Context())
 		return err == nil && len(got.GetClocks()) == len(walls)
 	})
 	walls[leader].set(years)
@@ -132,7 +133,7 @@ func TestWrongClockOfALeader(t *testing.T) {
 	c.RestartAll(nil)
 	_, reader := adminAt(t, c.Node(0), walls[0].now)
 	c.Await("log time has caught up", func() bool {
-		got, err := reader.Time(t.Context())
+		got, err := admin.New(reader).Time(t.Context())
 		return err == nil && time.Until(time.UnixMilli(got.GetLogTimeMs())) > month/2
 	})
 }
@@ -151,17 +152,17 @@ func TestRepairOfLogTime(t *testing.T) {
 	if err := grantRole(t, admin); err == nil {
 		t.Fatal("log time is not ahead")
 	}
-	if _, err := c.Backup(t.Context()); err != nil {
+	if _, err := admin.New(c).Backup(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.RaiseLevel(t.Context(), 0); err != nil {
+	if _, err := admin.New(c).RaiseLevel(t.Context(), 0); err != nil {
 		t.Fatal(err)
 	}
 	_, late := adminAt(t, n, func() time.Time { return time.Now().Add(-3 * time.Minute) })
-	if _, err := late.SetTime(t.Context()); err == nil {
+	if _, err := admin.New(late).SetTime(t.Context()); err == nil {
 		t.Error("an admin with a wrong clock set the time")
 	}
-	resp, err := c.SetTime(t.Context())
+	resp, err := admin.New(c).SetTime(t.Context())
 	if err != nil || !resp.GetChanged() {
 		t.Fatal(resp, err)
 	}
@@ -194,7 +195,7 @@ func TestIdleClusterKeepsTime(t *testing.T) {
 	_, c := adminAt(t, hosttest.Start(t, now, nil), now)
 	passed.Store(int64(time.Hour))
 	hosttest.Await(t, "log time has advanced", func() bool {
-		got, err := c.Time(t.Context())
+		got, err := admin.New(c).Time(t.Context())
 		return err == nil && time.Until(time.UnixMilli(got.GetLogTimeMs())) > time.Hour/2
 	})
 }

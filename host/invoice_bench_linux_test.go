@@ -16,6 +16,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -69,9 +71,9 @@ func newShop(b *testing.B, opening time.Time) *shop {
 
 	ctx, brain, buyer := b.Context(), blindtest.New(b), s.buyer.Address()
 	check(nil, host.Signed(ctx, s.node.Node, s.node.Admin.Key, host.PaidOnResult()))
-	check(vendor.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: buyer[:], Amount: "10000000"}))
-	check(vendor.PublishSealedBrain(ctx, brain.Module, brain.Model,
-		client.SealTerms{Name: "risk", Brain: 1, Price: "0.01"}))
+	check(admin.New(vendor).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: buyer[:], Amount: "10000000"}))
+	check(publish.New(vendor).PublishSealedBrain(ctx, brain.Module, brain.Model,
+		publish.SealTerms{Name: "risk", Brain: 1, Price: "0.01"}))
 
 	status, err := s.node.Admin.Nodes.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
 	check(nil, err)

@@ -22,6 +22,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -79,11 +80,11 @@ func newAuthor(t *testing.T, n *hosttest.Node) *client.Client {
 
 func (b *languageBrain) install(t *testing.T, author *client.Client) {
 	t.Helper()
-	version, err := author.Register(t.Context(), 1, b.module, b.model)
+	version, err := admin.New(author).Register(t.Context(), 1, b.module, b.model)
 	if succeed(t, err); len(version.GetPlans()) != 0 {
 		t.Errorf("the version has Plans: %v", version)
 	}
-	succeed(t, author.Activate(t.Context(), 1, b.digest))
+	succeed(t, admin.New(author).Activate(t.Context(), 1, b.digest))
 }
 
 func succeed(t *testing.T, err error) {
@@ -235,7 +236,7 @@ func TestLanguageBrainInPartsOnThreeNodes(t *testing.T) {
 	s := newSpeaker(t, c.Node(0), b, "http")
 	stream, token := s.dial(), s.pay()
 	succeed(t, s.multiply(stream, token, ""))
-	succeed(t, author.Retire(t.Context(), 1))
+	succeed(t, admin.New(author).Retire(t.Context(), 1))
 	for i := range c.Len() {
 		c.Await("the matrices to be freed", func() bool {
 			return metric(t, c.Node(i), "cerberus_language_loaded_bytes") == "0"
@@ -256,7 +257,7 @@ func TestLanguageRegistrationRefusals(t *testing.T) {
 		o.LevelsBehind = state.Level - (level.Language - 1)
 	})
 	b := newLanguageBrain(t, languagetest.Options{PartBytes: 20_000})
-	_, err := newAuthor(t, n).Register(t.Context(), 1, b.module, b.model)
+	_, err := admin.New(newAuthor(t, n)).Register(t.Context(), 1, b.module, b.model)
 	refusedAs(t, err, api.Unsupported, "cerberus cluster upgrade")
 
 	n = hosttest.Start(t, time.Now, nil)
@@ -275,13 +276,13 @@ func TestLanguageRegistrationRefusals(t *testing.T) {
 	for _, model := range [][]byte{
 		nil, b.model[:len(b.model)-1], append(slices.Clone(b.model), 0), changed,
 	} {
-		if _, err := author.Register(t.Context(), 1, b.module, model); !errors.Is(err, client.ErrUsage) {
+		if _, err := admin.New(author).Register(t.Context(), 1, b.module, model); !errors.Is(err, client.ErrUsage) {
 			t.Errorf("a wrong model of %d bytes: %v", len(model), err)
 		}
 	}
 
 	long := newLanguageBrain(t, languagetest.Options{LongRow: true})
-	_, err = author.Register(t.Context(), 1, long.module, long.model)
+	_, err = admin.New(author).Register(t.Context(), 1, long.module, long.model)
 	refusedAs(t, err, api.ModuleRefused, `row 31 of tensor "wide.down"`)
 
 	// A graph that the host refuses: the guest's layers have the wrong shape.

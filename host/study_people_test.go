@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -160,7 +161,7 @@ func TestWithdrawalAgainstTheClose(t *testing.T) {
 	}
 
 	clock.skipTo(r.ends.Add(49 * time.Hour))
-	_, err := people[0].Act(ctx, &typed.Send{To: r.base.Address(), Amount: 2e6})
+	_, err := admin.New(people[0].Client).Act(ctx, &typed.Send{To: r.base.Address(), Amount: 2e6})
 	succeed(t, err)
 	if purse, err := r.base.Account(ctx, abi.Address{}); err != nil || purse.GetFree() != "2" {
 		t.Errorf("the person has collected %v, %v", purse, err)

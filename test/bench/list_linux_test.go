@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/client/publish"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
@@ -76,8 +77,8 @@ func publishList(b *testing.B, n *node, entries int) *list.Header {
 	check(b, err)
 	defer author.Close()
 
-	terms := client.SealTerms{Anybody: new(uint64(100 * screenedKeys))}
-	_, err = author.PublishList(b.Context(), bytes.NewReader(file), report.Bytes, key.Bytes(), terms)
+	terms := publish.SealTerms{Anybody: new(uint64(100 * screenedKeys))}
+	_, err = publish.New(author).PublishList(b.Context(), bytes.NewReader(file), report.Bytes, key.Bytes(), terms)
 	check(b, err)
 	return report.Header
 }

@@ -1,0 +1,112 @@
+package client
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/journal"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/phases"
+)
+
+// publicWay asks a Brain whose model everybody has. A request becomes a task (task.go), whose proof
+// or rerun is checked before its outputs are decrypted (attest.go) and rounded (rounding.go).
+type publicWay struct{ brain *Brain }
+
+func (w publicWay) load(ctx context.Context, module []byte) (err error) {
+	b := w.brain
+	b.loadTableGuest = b.fastestGuest(module)
+	if b.sandbox, err = b.client.sandbox.Load(ctx, module); err != nil {
+		return base.SandboxError("load module", err)
+	}
+
+	if b.manifest.Model == nil {
+		return nil
+	}
+
+	b.client.event(ctx, Event{Phase: phases.FetchModel})
+	model, err := b.client.conn.Cached(ctx, b.manifest.Model.Digest, b.manifest.Model.Bytes)
+	if err != nil {
+		return fmt.Errorf("fetch model: %w", err)
+	}
+	b.model = fhe.ReadModel(model)
+	return nil
+}
+
+func (w publicWay) plan(ctx context.Context, args abi.Args, key planKey) (*derived, error) {
+	b := w.brain
+
+	// Recompile a cached Plan that is corrupt or no longer registered before blaming the node.
+	if d, err := b.cachedPlan(key); err == nil && b.checkRegistered(args, d) == nil {
+		return d, nil
+	}
+	return b.compile(ctx, args, key.many, b.checkRegistered)
+}
+
+func (w publicWay) ask(ctx context.Context, request []byte) (*Result, error) {
+	b := w.brain
+	parsed, args, err := b.parse(request)
+	if err != nil {
+		return nil, err
+	}
+
+	task, err := b.runTask(ctx, []*hostcall.Request{parsed}, args, taskOptions{})
+	if err != nil {
+		return nil, err
+	}
+
+	replies, err := b.openTask(ctx, task)
+	b.client.settle(ctx, replies.Task, &replies.Cost) // also without an answer: the node sees the call
+	if err != nil {
+		return nil, noAnswer(err)
+	}
+
+	reply := replies.of(0)
+	return reply.result, reply.err
+}
+
+func (w publicWay) askAhead(ctx context.Context, table *Rows, i int) error {
+	return w.brain.askAhead(ctx, table, i)
+}
+
+func (w publicWay) newPlanner(table Stream, log *journal.Journal, _ []control) jobPlanner {
+	return &publicStream{
+		brain: w.brain, together: table.Together, journal: log, unconfirmed: make(map[int][]byte),
+		store: log.StoreID(), withdrawn: table.Withdrawn,
+	}
+}
+
+func (w publicWay) prepare(ctx context.Context, _ *Session, first bool) error {
+	b := w.brain
+	if first {
+		for _, args := range b.manifest.Combinations() {
+			if err := w.prepareFor(ctx, args); err != nil {
+				return err
+			}
+		}
+	}
+
+	if b.roundsScores() {
+		return b.prepareRenewedKeys(ctx)
+	}
+	return nil
+}
+
+// prepareFor calibrates the module, and uploads the stored key's set for a deep Brain.
+func (w publicWay) prepareFor(ctx context.Context, args abi.Args) error {
+	b := w.brain
+	d, err := b.preparePlan(ctx, args)
+	if err != nil || b.roundsScores() {
+		return err
+	}
+
+	k, err := b.keysFor(ctx, d.plan)
+	if err != nil {
+		return err
+	}
+	_, err = b.uploadAll(ctx, b.client.conn.Blobs, k, nil, new(Bytes))
+	return err
+}
