@@ -296,13 +296,13 @@ test-web-client: ## Ask with package client from a web page in Chromium (builds 
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus CERBERUS_WASM=$(CURDIR)/bin node --test-reporter=spec origin.js
 
-# Empty values run all steps from the oldest release, 0.6.0 and the latest; FROM is a commit, `latest`
+# Empty values run all steps from the oldest release, 0.7.0 and the latest; FROM is a commit, `latest`
 # or `all`. A shallow clone lacks the releases' commits.
 STEPS ?=
 FROM  ?=
 
 .PHONY: test-upgrade
-test-upgrade: ## Upgrade a cluster from the oldest release, 0.6.0 and the latest (or FROM), and roll it back
+test-upgrade: ## Upgrade a cluster from the oldest release, 0.7.0 and the latest (or FROM)
 	go run ./test/upgrade $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
 
 define need-namespaces
@@ -472,22 +472,7 @@ cuda: ## Compile the kernels for GPUs to PTX (needs clang-19)
 
 # ptxas is not free, so nothing of it is committed or shipped; the driver has its own.
 $(CUDA_TOOLS)/ptxas:
-	mkdir -p $(CUDA_TOOLS)/lists/partial
-	cd $(CUDA_TOOLS)
-	. /etc/os-release
-	echo "deb http://deb.debian.org/debian $$VERSION_CODENAME non-free" >sources.list
-	cat >apt.conf <<-END
-		Dir::Etc::SourceList "$$PWD/sources.list";
-		Dir::Etc::SourceParts "-";
-		Dir::State::Lists "$$PWD/lists";
-		APT::Sandbox::User "root";
-	END
-	export APT_CONFIG=$$PWD/apt.conf
-	apt-get -qq update
-	apt-get -qq download nvidia-cuda-toolkit
-	dpkg-deb -x nvidia-cuda-toolkit_*.deb unpacked
-	mv unpacked/usr/bin/ptxas .
-	rm -r unpacked nvidia-cuda-toolkit_*.deb lists
+	@tools/fetch-ptxas.sh $(CUDA_TOOLS)
 
 .PHONY: cuda-tools
 cuda-tools: $(CUDA_TOOLS)/ptxas ## Fetch NVIDIA's assembler and put the kernels through it (needs apt-get)
@@ -501,17 +486,7 @@ SHORT ?=
 
 .PHONY: gpu-check
 gpu-check: ## Check and time this machine's GPUs, and print a report; SHORT=1 uses only small rings
-	@mkdir -p bin/gpu-check
-	echo "Building bin/gpu-check."
-	go test -c -trimpath -ldflags '-s -w' -o bin/gpu-check/conformance ./fhe/cuda/driver
-	cp fhe/cuda/gpu-check.sh bin/gpu-check/run
-	git describe --always --dirty >bin/gpu-check/version 2>/dev/null || echo unknown >bin/gpu-check/version
-	if [[ -n $${CERBERUS_CUDA_LIBRARY-} ]] || command -v nvidia-smi >/dev/null; then
-		bin/gpu-check/run $(if $(SHORT),-short)
-	else
-		echo 'gpu-check: nothing was checked, because this machine has no NVIDIA driver (nvidia-smi).'
-		echo 'Copy the directory bin/gpu-check to a machine with a GPU, and start ./run in it.'
-	fi
+	@tools/gpu-check.sh $(if $(SHORT),-short)
 
 .PHONY: bench
 bench: build ## Measure the engine and the compiler, and write their files in docs/benchmarks
@@ -588,22 +563,9 @@ cross-golden:
 
 NEON_PACKAGES := ./fhe/native/kernel ./internal/language/mask ./internal/language/executor
 
-# Neoverse N1 has SDOT, and Cortex-A53 has no extension of Armv8.0.
 .PHONY: test-arm64
 test-arm64: ## Test the arm64 kernels and sandbox under qemu-user; SLOW=1 adds the engines, the wheels and mixed questions
-	emulate() { GOARCH=arm64 go test -vet=asmdecl -timeout 60m -exec "qemu-aarch64 -cpu $$1" "$${@:2}"; }
-	quick='^Test(Transforms|ElementWise|ChangeOfBasis|NEON.*|Narrow.*|Dot.*|MulAdd|Accumulate.*|KernelsAgree)$$'
-	emulate cortex-a53 -run "$$quick" -skip 'TestTransforms/.*/1[2-6]' $(NEON_PACKAGES)
-	emulate neoverse-n1 -run 'TestDot|TestGolden' ./internal/language/mask
-	emulate neoverse-n1 -run 'TestHashersAgree|KnownAnswers' ./internal/seal/garble
-	emulate neoverse-n1 -run 'TestFaults|TestSpilledOperands' ./host/admit/meter ./host/runtime
-	[[ -n '$(SLOW)' ]] || exit 0
-	emulate neoverse-n1 ./host/runtime -run TestGeneratedModules -modules 5000
-	emulate cortex-a53 ./internal/language/mask
-	emulate neoverse-n1 -skip TestCoverage $(NEON_PACKAGES)
-	emulate neoverse-n1 -short ./fhe/native ./fhe/scan ./internal/language/encoder
-	$(MAKE) build wheel TARGETS=linux/arm64,darwin/arm64
-	test/arm64/mixed.sh dist/cerberus_host-*aarch64.whl
+	@SLOW='$(SLOW)' tools/test-arm64.sh $(NEON_PACKAGES)
 
 .PHONY: bench-arm64
 bench-arm64: ## Estimate the cycles of the arm64 kernels (needs qemu-user and llvm-19)
@@ -633,23 +595,7 @@ python-env: ## Install the packages of `make test-python` into bin/python-env (P
 
 .PHONY: test-python
 test-python: ## Import models from Python, and PIPELINES random ones from START (needs `make python-env`)
-	if ! $(PYTHON) -c 'import catboost, lightgbm, mlflow, onnxmltools, onnxruntime, onnxscript, polars, pyarrow, skl2onnx, torch, xgboost'; then
-		echo 'test-python needs the packages in python/requirements.txt:' >&2
-		echo 'run `make python-env`, or set PYTHON to an interpreter that has them' >&2
-		exit 1
-	fi
-	go build -o bin/ ./cmd/cerberus ./test/answers
-	CERBERUS_PYTHON=$$(command -v $(PYTHON)) go test -count=1 -v -run WithPython \
-		./cmd/internal/author/onnx ./internal/recipe/follow
-	# The models are so small that threads only cost time.
-	export PATH="$(CURDIR)/bin:$$PATH" PYTHONPATH=python OMP_NUM_THREADS=1
-	KERAS_BACKEND=torch PIPELINES=$(PIPELINES) START=$(START) \
-		$(PYTHON) -W ignore -m unittest discover --start-directory python/tests
-	if $(PYTHON) -c 'import tensorflow, tf2onnx' 2>/dev/null; then
-		KERAS_BACKEND=tensorflow $(PYTHON) -W ignore python/tests/test_keras.py
-	else
-		echo 'test-python: skipped: Keras on TensorFlow (tensorflow and tf2onnx)'
-	fi
+	@PYTHON='$(PYTHON)' PIPELINES='$(PIPELINES)' START='$(START)' tools/test-python.sh
 
 MCP_ENV := bin/mcp-env
 
@@ -672,41 +618,17 @@ DATA ?= ../shared/data
 
 .PHONY: test-service
 test-service: ## Kill and freeze nodes, replicas of `cerberus serve`, Redis and nginx, and overload them, for MINUTES (20)
-	@if [[ ! -f '$(DATA)/spambase-train.csv' ]] || ! hash nginx openssl redis-server ||
-		! $(PYTHON) -c 'import catboost, lightgbm, skl2onnx, xgboost'; then
-		echo '$@: skipped: it needs nginx, openssl, redis-server, `make python-env`, and spambase in DATA'
-		exit 0
-	fi
-	go build -o bin/cerberus ./cmd/cerberus
-	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:tools/tables
-	DATA='$(DATA)' START=$(START) OMP_NUM_THREADS=1 \
-		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/service
+	@PYTHON='$(PYTHON)' DATA='$(DATA)' START='$(START)' tools/test-service.sh
 
 .PHONY: test-survey
 test-survey: ## Import 22 default models, and check that they get long blocks (30 minutes, 12 GB)
-	@if [[ ! -f '$(DATA)/tables/ames.csv' ]] || ! $(PYTHON) -c 'import catboost, lightgbm, skl2onnx, xgboost'; then
-		echo '$@: skipped: it needs `make python-env`, and the tables of docs/benchmarks/long-blocks.md in DATA'
-		exit 0
-	fi
-	go build -o bin/cerberus ./cmd/cerberus
-	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:tools/tables
-	DATA='$(DATA)' OMP_NUM_THREADS=1 \
-		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/survey
+	@PYTHON='$(PYTHON)' DATA='$(DATA)' tools/test-survey.sh
 
 TARIFFS ?=
 
 .PHONY: test-tariffs
 test-tariffs: ## Compare TARIFFS random tariffs from START with statsmodels, pypmml and JPMML, and follow their guide (an hour)
-	@if [[ ! -d '$(DATA)/pmml' ]] || ! command -v Rscript >/dev/null || ! command -v mvn >/dev/null ||
-		! $(PYTHON) -c 'import formulaic, glum, openpyxl, pypmml, scorecardpy, skl2onnx, statsmodels, toad'; then
-		echo '$@: skipped: it needs R, Java with Maven, `make python-env`, python/tests/tariffs/requirements.txt, and pmml in DATA'
-		exit 0
-	fi
-	go build -o bin/ ./cmd/cerberus ./test/answers
-	export PATH="$(CURDIR)/bin:$$PATH" CERBERUS_BINARY=$(CURDIR)/bin/cerberus
-	PYTHONPATH=python:python/tests:python/tests/client:python/tests/models DATA='$(DATA)' START=$(START) \
-		TARIFFS=$(TARIFFS) OMP_NUM_THREADS=1 \
-		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/tariffs
+	@PYTHON='$(PYTHON)' DATA='$(DATA)' START='$(START)' TARIFFS='$(TARIFFS)' tools/test-tariffs.sh
 
 .PHONY: test-openai
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai
@@ -851,26 +773,6 @@ test-packages: $(addprefix $(TOOLS)/,$(RELEASERS)) $(KUBERNETES) ## Install and 
 	go run ./tools/release -out bin/packages -targets linux/$$(go env GOARCH) -once -vulndb off
 	PATH=$(CURDIR)/$(KUBERNETES)/bin:$$PATH test/packages/run.sh bin/packages $(PARTS)
 
-# A tool is installed when its binary is missing or was built from another
-# package or version; the binary itself says which, so no stamp can be wrong. Where
-# micromamba is, a tool that conda-forge has built comes from there, in seconds: it
-# lies in a folder that is named after its version.
 .PHONY: FORCE
 $(TOOLS)/%: FORCE
-	@read -r _ package version _ < <(awk '$$1 == "$*"' $(TOOL_LIST))
-	built=$(TOOLS)/conda/$*-$${version#v}
-	if [[ -x $$built/bin/$* && $@ -ef $$built/bin/$* ]]; then
-		exit 0
-	fi
-	have=$$(go version -m $@ 2>/dev/null | awk '$$1 == "path" { p = $$2 } $$1 == "mod" { v = $$3 }
-		END { print p "@" v }') || true
-	if [[ "$$have" == "$$package@$$version" ]]; then
-		exit 0
-	fi
-	echo "install $* $$version"
-	if command -v micromamba >/dev/null &&
-		micromamba create -y -q -p $$built -c conda-forge "$*=$${version#v}" >/dev/null 2>&1; then
-		ln -sf conda/$*-$${version#v}/bin/$* $@
-	else
-		GOBIN=$(CURDIR)/$(TOOLS) go install "$$package@$$version"
-	fi
+	@tools/install-tool.sh $*

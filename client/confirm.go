@@ -42,6 +42,6 @@ func (c *Client) confirm(ctx context.Context, tasks ...[]byte) {
 	}
 	ctx, stop := context.WithTimeout(ctx, cancelWait)
 	defer stop()
-	// The call is best effort, and older nodes do not implement it.
+	// The call is best effort.
 	_, _ = c.conn.Tasks.ConfirmTasks(ctx, &cerberusv1.ConfirmTasksRequest{Ids: tasks})
 }

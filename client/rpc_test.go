@@ -293,3 +293,20 @@ func retire(ctx context.Context, c *Client) error {
 	_, err := c.conn.Brains.RetireBrain(ctx, &cerberusv1.RetireBrainRequest{Brain: 1})
 	return base.WrapRPC("retire Brain", err)
 }
+
+func TestNodeOfAnEarlierReleaseIsRefused(t *testing.T) {
+	for version, old := range map[string]bool{
+		"devel": true, "0.5.0-dev": true, "0.7.0-dev": true,
+		"0.8.0-dev": false, "0.10.0": false, "1.0.0": false,
+	} {
+		node := new(statusNode)
+		c := node.dial(t)
+		node.status.Version = version
+
+		_, err := c.Connect(t.Context(), false)
+		refused := errors.Is(err, ErrRefused) && strings.Contains(err.Error(), "upgrade it")
+		if refused != old || !old && err != nil {
+			t.Errorf("release %s: %v", version, err)
+		}
+	}
+}

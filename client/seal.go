@@ -29,13 +29,13 @@ type (
 
 // Seal returns the seal with a name or a slot's number, after it has verified the signature, the
 // cluster and the last day, and compared author and serial with those seen before. It returns
-// [ErrNoSeal] if there is none, also from a node that predates seals.
+// [ErrNoSeal] if there is none.
 func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (*Seal, error) {
 	return seals.Open(ctx, c.conn, ref, opts)
 }
 
 // Seals lists the cluster's seals by name, including expired ones. It verifies their signatures but
-// pins nothing. A node that predates seals has none.
+// pins nothing.
 func (c *Client) Seals(ctx context.Context) ([]*Seal, error) { return seals.List(ctx, c.conn) }
 
 // Quota asks the members of a seal for the remainder of this client's quota. It spends nothing, and

@@ -140,7 +140,7 @@ func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskReques
 		req.Attestation = cerberusv1.AttestationPolicy_ATTESTATION_POLICY_PROOF
 		req.SetupDigest = s.proof.digest[:]
 		req.ProofLater = s.proof.setup == nil
-		if v := uint32(bundle.NewestVersion()); v > 1 { // absent means 1, also to old nodes
+		if v := uint32(bundle.NewestVersion()); v > 1 { // absent means 1
 			req.ProofVersion = v
 		}
 	}

@@ -74,8 +74,8 @@ func grantRole(t *testing.T, admin *hosttest.Client) error {
 // wantWrites checks that a client with the given clock can write, and that log time is its time.
 func wantWrites(t *testing.T, n *hosttest.Node, now func() time.Time) {
 	t.Helper()
-	admin, c := adminAt(t, n, now)
-	if err := grantRole(t, admin); err != nil {
+	signer, c := adminAt(t, n, now)
+	if err := grantRole(t, signer); err != nil {
 		t.Fatal(err)
 	}
 	got, err := admin.New(c).Time(t.Context())
@@ -148,8 +148,8 @@ func TestRepairOfLogTime(t *testing.T) {
 	wantWrites(t, n, wall.now) // the client's clock is as wrong as the node's
 	wall.set(0)
 	n = n.Restart(func(o *host.Options) { o.LevelsBehind = 0 })
-	admin, c := adminAt(t, n, time.Now)
-	if err := grantRole(t, admin); err == nil {
+	signer, c := adminAt(t, n, time.Now)
+	if err := grantRole(t, signer); err == nil {
 		t.Fatal("log time is not ahead")
 	}
 	if _, err := admin.New(c).Backup(t.Context()); err != nil {

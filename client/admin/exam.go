@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -50,10 +48,10 @@ func (s *ExamScore) setInterval(rows int) {
 	s.Accuracy, s.Low, s.High = right/n, max(centre-half, 0), min(centre+half, 1)
 }
 
-// Exams lists the cluster's exams by name and examiner. A node that predates exams has none.
+// Exams lists the cluster's exams by name and examiner.
 func (c *Client) Exams(ctx context.Context) ([]Exam, error) {
 	resp, err := c.conn.Exams.ListExams(ctx, &cerberusv1.ListExamsRequest{})
-	if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
+	if err != nil {
 		return nil, base.WrapRPC("list exams", err)
 	}
 	list := []Exam{}

@@ -22,6 +22,9 @@ const ClusterIDBytes = 32
 // readyPause is the polling interval for a node that is not ready yet.
 const readyPause = 200 * time.Millisecond
 
+// oldestMinor is the minor version of the oldest release whose nodes a client works with.
+const oldestMinor = 8
+
 // A Contact is what the first call to a node tells of its cluster.
 type Contact struct {
 	ID [ClusterIDBytes]byte
@@ -42,6 +45,9 @@ func (c *Conn) Connect(ctx context.Context, acceptNew bool) (*Contact, error) {
 	})
 	if err != nil {
 		return nil, base.WrapRPC("ask "+c.Node+" for its status", err)
+	}
+	if err := c.checkRelease(status.GetVersion()); err != nil {
+		return nil, err
 	}
 	if len(status.GetClusterId()) == 0 && !status.GetReady() {
 		return nil, base.Explain(fmt.Errorf("%w: the node at %s has no cluster yet: %s", base.ErrUnreachable,
@@ -113,4 +119,16 @@ func (c *Conn) WaitReady(ctx context.Context) error {
 		return base.Explain(fmt.Errorf("%w: the node at %s is not ready: %s", base.ErrUnreachable, c.Node, reason),
 			base.ProblemUnreachable, "message", reason)
 	}
+}
+
+// checkRelease refuses a node of a release before 0.8.0. Those up to 0.4.0 call themselves "devel".
+func (c *Conn) checkRelease(version string) error {
+	var minor int
+	_, err := fmt.Sscanf(version, "0.%d.", &minor)
+	if version != "devel" && (err != nil || minor >= oldestMinor) {
+		return nil
+	}
+
+	return fmt.Errorf("%w: the node at %s runs a release before 0.8.0; ask its operator to upgrade it, "+
+		"or use a client of 0.8.0 until then", base.ErrRefused, c.Transport.Node())
 }

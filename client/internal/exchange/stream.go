@@ -11,7 +11,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/client/internal/members"
-	"github.com/cerberus-host/cerberus/client/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -210,10 +209,7 @@ var ErrBusy = errors.New("wait for the running blocks")
 // [ErrBusy].
 func (s *Stream) Plan(ctx context.Context, rows []Row, busy bool) (*Job, error) {
 	for _, old := range s.cfg.Journal.TakeSessions() {
-		lost := voucher.LostSession{
-			ID: [typed.NonceBytes]byte(old.ID), Expires: old.Expires, Trusted: !s.cfg.Journal.IsShared(),
-		}
-		s.newRound().CloseLost(ctx, old.Member, old.Use, lost)
+		s.newRound().CloseLost(ctx, old.Member, old.Use, [typed.NonceBytes]byte(old.ID))
 	}
 
 	controls := s.cfg.Controls

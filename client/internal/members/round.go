@@ -170,10 +170,10 @@ func (r *Round) newPrepayer(
 
 // CloseLost is [voucher.Prepayer.CloseLost] at a member, if that is present.
 func (r *Round) CloseLost(
-	ctx context.Context, member abi.Address, use Use, lost voucher.LostSession,
+	ctx context.Context, member abi.Address, use Use, id [typed.NonceBytes]byte,
 ) {
 	if conn, err := r.pool.Get(ctx, member); err == nil {
-		r.newPrepayer(conn, member, use).CloseLost(ctx, lost)
+		r.newPrepayer(conn, member, use).CloseLost(ctx, id)
 	}
 }
 

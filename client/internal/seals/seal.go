@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/connection"
@@ -104,12 +102,9 @@ func verifiedSeal(
 }
 
 // List lists the cluster's seals by name, including expired ones. It verifies their signatures but
-// pins nothing. A node that predates seals has none.
+// pins nothing.
 func List(ctx context.Context, c *connection.Conn) ([]*Seal, error) {
 	resp, err := c.Seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{})
-	if connect.CodeOf(err) == connect.CodeUnimplemented {
-		return nil, nil
-	}
 	if err != nil {
 		return nil, base.WrapRPC("list seals", err)
 	}
@@ -137,8 +132,6 @@ func Find(ctx context.Context, c *connection.Conn, ref string) (*Seal, error) {
 			return nil, fmt.Errorf("%w: the node sent the seal %q for %q", base.ErrVerification, s.Name, ref)
 		}
 		return s, err
-	case connect.CodeOf(err) == connect.CodeUnimplemented:
-		return nil, missing
 	case !base.RefusedFor(refusal, "unknown_seal"):
 		return nil, refusal
 	}

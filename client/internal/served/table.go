@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"sync/atomic"
 
 	"connectrpc.com/connect"
 
@@ -64,8 +62,9 @@ type Node struct {
 	Address abi.Address
 	URL     string
 	Calls   cerberusv1connect.LibraryServiceClient
-	// Absent reports that the latest scan did not reach the node.
-	Absent atomic.Bool
+	// absent reports whether a node is unreachable, which contradicts no other node's response.
+func absent(err error) bool {
+	return errors.Is(err, base.ErrUnreachable) && !base.RefusedFor(err, Loading)
 }
 
 // String names the node in errors.

@@ -177,24 +177,8 @@ func (p *Prepayer) Close(ctx context.Context, s *Session) (receipt *uint64, _ er
 	return p.payer.closeSession(ctx, s.Token, 0)
 }
 
-// A LostSession is the session of an earlier process, whose token is lost.
-type LostSession struct {
-	ID      [typed.NonceBytes]byte
-	Expires uint64
-	// Trusted means that only this client can have recorded it. Otherwise it may be invented, and a
-	// voucher for it would be a new payment.
-	Trusted bool
-}
-
-// CloseLost ends a session, which would hold the account's credit until it expires.
-func (p *Prepayer) CloseLost(ctx context.Context, lost LostSession) {
-	if _, err := p.payer.closeSession(ctx, lost.ID[:], 0); err == nil || !lost.Trusted {
-		return
-	}
-
-	// A member of release 0.5 needs the token, and returns it for a voucher that it has accepted.
-	s := &Session{ID: lost.ID, Expires: lost.Expires, signed: 1}
-	if resp, err := p.payer.send(ctx, s, 1); err == nil {
-		_, _ = p.payer.closeSession(ctx, resp.GetToken(), 0)
-	}
+// CloseLost ends the session of an earlier process, whose token is lost. It would hold the account's
+// credit until it expires.
+func (p *Prepayer) CloseLost(ctx context.Context, id [typed.NonceBytes]byte) {
+	_, _ = p.payer.closeSession(ctx, id[:], 0)
 }

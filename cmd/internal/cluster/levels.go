@@ -33,10 +33,6 @@ func ReadLevels(ctx context.Context, c *client.Client, acceptNew bool) (*Levels,
 	if err != nil {
 		return nil, err
 	}
-	if status.GetLevelKnown() == 0 {
-		return nil, fmt.Errorf("%w: the node at %s is too old for this command: install the new binary "+
-			"on it first", client.ErrRefused, c.Node())
-	}
 
 	end := time.After(heardWait)
 	tick := time.NewTicker(heardWait / 20)

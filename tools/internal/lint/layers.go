@@ -30,6 +30,18 @@ func ImporterOrder() Order {
 	}
 }
 
+// ClientOrder returns the order of the client's packages, as docs/ARCHITECTURE.md lists them.
+func ClientOrder() Order {
+	return Order{
+		Dir: "client/internal",
+		Stages: []string{
+			"base effort keycount reasons language/answer language/enrol language/supply",
+			"retry", "transport", "connection keyring voucher", "members served language",
+			"journal seals", "exchange libraries lists", "codec", "ckks garbled",
+		},
+	}
+}
+
 const (
 	cliPackages     = "cmd/internal/cli/..."
 	commandPackages = "cmd/internal/command/*"
@@ -85,7 +97,7 @@ func Walls() []Wall {
 		{From: "host/validator", To: "proofs/prover", Why: small},
 		{From: "proofs/verifier", To: "proofs/prover", Why: small},
 		{From: "proofs/verifier", To: lattigoLib, Why: noKernel},
-		{From: "host/api", To: "raftstore/...", Why: "handlers declare the interfaces that they need"},
+		{From: "host/api", To: "raftstore/...", Why: "it authenticates calls, and the services hold the state"},
 		{From: "internal/...", To: "client/...", Why: shared},
 		{From: "internal/...", To: "raftstore/...", Why: shared},
 	}

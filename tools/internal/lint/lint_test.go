@@ -76,6 +76,7 @@ func importFindings(t *testing.T) []lint.Finding {
 		findings = slices.Concat(findings,
 			lint.CheckLayers(lists[i], lint.Layers()),
 			lint.CheckOrder(lists[i], lint.ImporterOrder()),
+			lint.CheckOrder(lists[i], lint.ClientOrder()),
 			lint.CheckWalls(lists[i], lint.Walls()))
 	}
 	return dedupe(findings)
