@@ -29,7 +29,7 @@ type Certificate struct {
 	proven *certificate.Certificate
 }
 
-// VerifyCertificate verifies the result of [Client.Prove], without a node. The request must be that
+// VerifyCertificate verifies an author's certificate, without a node. The request must be that
 // of this client or of requester, which may be zero. An author and a requester together could forge
 // a certificate.
 func (c *Client) VerifyCertificate(

@@ -276,7 +276,8 @@ func TestLanguageRegistrationRefusals(t *testing.T) {
 	for _, model := range [][]byte{
 		nil, b.model[:len(b.model)-1], append(slices.Clone(b.model), 0), changed,
 	} {
-		if _, err := admin.New(author).Register(t.Context(), 1, b.module, model); !errors.Is(err, client.ErrUsage) {
+		if _, err := admin.New(author).Register(t.Context(), 1, b.module, model); !errors.Is(err,
+			client.ErrUsage) {
 			t.Errorf("a wrong model of %d bytes: %v", len(model), err)
 		}
 	}

@@ -109,7 +109,7 @@ func (c *Client) BookedReceipt(
 	return resp, isAsked(req, r.GetNumber(), r.GetTask())
 }
 
-// isAsked returns [ErrVerification] if a receipt is not the requested one.
+// isAsked returns [client.ErrVerification] if a receipt is not the requested one.
 func isAsked(req *cerberusv1.GetReceiptRequest, number uint64, task []byte) error {
 	if len(req.GetTask()) > 0 && bytes.Equal(task, req.GetTask()) ||
 		len(req.GetTask()) == 0 && number == req.GetNumber() {

@@ -50,7 +50,7 @@ func IsBooked(data []byte) bool {
 	return bytes.HasPrefix(data, []byte("{\n  \"format\": \""+bookedKind))
 }
 
-// ParseBooked parses the output of [Booked.Encode]. Errors wrap [ErrVerification].
+// ParseBooked parses the output of [Booked.Encode]. Errors wrap [client.ErrVerification].
 func ParseBooked(data []byte) (*Booked, error) {
 	if len(data) > BookedBytesMax {
 		return nil, fmt.Errorf("%w: the file has %d bytes, more than %d", client.ErrVerification, len(data),
@@ -67,7 +67,7 @@ func ParseBooked(data []byte) (*Booked, error) {
 }
 
 // Verify checks that the receipt is in a tree whose root more than half of the given voters signed,
-// and returns its contents. It contacts no node. Errors wrap [ErrVerification].
+// and returns its contents. It contacts no node. Errors wrap [client.ErrVerification].
 func (b *Booked) Verify(voters []abi.Address) (*receipt.Verified, error) {
 	proof := receipt.Proof{
 		Number: b.Number, Leaf: b.Leaf, Names: b.Names, Path: b.Path, Checkpoint: b.Checkpoint,

@@ -29,8 +29,8 @@ type Checkpoint struct {
 }
 
 // Checkpoint returns and stores the newest signed root of the cluster's receipts. If the root does
-// not extend the stored one, the error wraps [ErrVerification] and [ErrChanged]: receipts were
-// changed or dropped, or the cluster was restored from a backup.
+// not extend the stored one, the error wraps [client.ErrVerification] and [client.ErrChanged]:
+// receipts were changed or dropped, or the cluster was restored from a backup.
 func (c *Client) Checkpoint(ctx context.Context) (*Checkpoint, error) {
 	conn, err := c.conn.Connect(ctx, false)
 	if err != nil {

@@ -93,8 +93,8 @@ func (c *Client) examSalt(name string, file []byte) abi.Digest {
 	return abi.SumDigest(signature[:])
 }
 
-// CheckExamFile returns an [ErrVerification] unless a file is that of an exam. Before the opening,
-// only the examiner can tell, and others get an [ErrUsage].
+// CheckExamFile returns an [client.ErrVerification] unless a file is that of an exam. Before the
+// opening, only the examiner can tell, and others get an [client.ErrUsage].
 func (c *Client) CheckExamFile(e *Exam, file []byte) error {
 	salt := e.Salt
 	if salt.IsZero() && e.Examiner != c.conn.Address() {

@@ -90,7 +90,7 @@ func (c *Client) SetBrainMembers(
 }
 
 // WorkerService returns the service client of a worker, for a client whose identity is a pool's
-// key. Call [Client.Connect] first. Refusals are of the type [*RPCError].
+// key. Call [client.Client.Connect] first. Refusals are of the type [*client.RPCError].
 func (c *Client) WorkerService() cerberusv1connect.WorkerServiceClient {
 	t := c.conn.Transport
 	return cerberusv1connect.NewWorkerServiceClient(t.HTTP, c.conn.Addresses[0],

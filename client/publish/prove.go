@@ -45,8 +45,8 @@ type ProofJob struct {
 	CPUSeconds int `json:"estimated_cpu_seconds"`
 }
 
-// Prove answers the result of [CommittedModel.Challenge] with a certificate. Each row reveals as
-// much about the model as an answer does, and no quota applies.
+// Prove answers the result of [client.CommittedModel.Challenge] with a certificate. Each row
+// reveals as much about the model as an answer does, and no quota applies.
 //
 // A dishonest key can make success depend on one bit of the model. After such a failure, the store
 // therefore refuses all requests of that requester.

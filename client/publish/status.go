@@ -24,9 +24,9 @@ type SealStatus struct {
 	// Version is the author's name for a Brain's model; empty for a list, or if the module cannot be
 	// read.
 	Version string `json:"version,omitempty"`
-	// RenewsKeys is [Brain.RenewsKeys]. It is nil for a list, or if the module cannot be read.
+	// RenewsKeys is [client.Brain.RenewsKeys]. It is nil for a list, or if the module cannot be read.
 	RenewsKeys *bool `json:"renews_keys,omitempty"`
-	// GarbledBytes is [Brain.GarbledBytes], or 0 if the module cannot be read.
+	// GarbledBytes is [client.Brain.GarbledBytes], or 0 if the module cannot be read.
 	GarbledBytes int `json:"garbled_bytes,omitempty"`
 	// Quota is the remainder of the caller's own quota. It is nil for the author, and if no member
 	// responds.

@@ -78,7 +78,8 @@ func publishList(b *testing.B, n *node, entries int) *list.Header {
 	defer author.Close()
 
 	terms := publish.SealTerms{Anybody: new(uint64(100 * screenedKeys))}
-	_, err = publish.New(author).PublishList(b.Context(), bytes.NewReader(file), report.Bytes, key.Bytes(), terms)
+	_, err = publish.New(author).PublishList(b.Context(), bytes.NewReader(file), report.Bytes,
+		key.Bytes(), terms)
 	check(b, err)
 	return report.Header
 }

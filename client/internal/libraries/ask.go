@@ -38,7 +38,7 @@ type Found struct {
 	// Encoder is the name that the author gave the library's sentence encoder. It is empty for the
 	// built-in embedding.
 	Encoder string `json:"encoder,omitempty"`
-	// Way is [LibraryAsked] or [LibraryDownloaded].
+	// Way is [served.Asked] or [served.Downloaded].
 	Way string `json:"way"`
 	// Passages holds the matches, best first.
 	Passages []Passage `json:"passages"`
@@ -91,8 +91,8 @@ func (p Passage) Marks(text string) [][2]int { return search.Marks(p.Matched, te
 // cost as much as a download, it downloads the texts and searches locally.
 //
 // The time to read and rank passages depends on which were found. So Ask first closes the client's
-// idle connections, except those of a [Config.Transport], and the moment of the caller's next call
-// reveals that time unless [Options.Padded] is set.
+// idle connections, except those of a client.Config.Transport, and the moment of the caller's next
+// call reveals that time unless [Options.Padded] is set.
 func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error) {
 	defer l.Conn.Closing(ctx, &err)
 	switch {

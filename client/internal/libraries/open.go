@@ -17,7 +17,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Options configure [Client.Library].
+// Options configure [Open].
 type Options struct {
 	// AcceptNew accepts a cluster or author other than the pinned one, and a version older than one
 	// seen before.

@@ -43,10 +43,10 @@ type Screening struct {
 	Threshold int `json:"threshold,omitempty"`
 	// Answers has one answer for each key, in order.
 	Answers []Answer `json:"answers"`
-	// Way is [LibraryAsked] if rows were fetched privately, and [LibraryDownloaded] if this machine
+	// Way is [served.Asked] if rows were fetched privately, and [served.Downloaded] if this machine
 	// has the whole table. It is empty if neither happened.
 	Way string `json:"way,omitempty"`
-	// Questions is the number of questions counted against the quota, including [Cost.Lost].
+	// Questions is the number of questions counted against the quota, including [base.Cost.Lost].
 	Questions int       `json:"questions"`
 	Cost      base.Cost `json:"cost"`
 	// Signed are the nodes that checked the hint with which rows were fetched. If there is only one,

@@ -76,7 +76,7 @@ func (r *recordedAnswer) key() []string {
 	return key
 }
 
-// recordReader is the part of a [Store] that verification needs.
+// recordReader is the part of a [base.Store] that verification needs.
 type recordReader interface {
 	Read(name string) ([]byte, error)
 	List(prefix string) ([]string, error)

@@ -18,7 +18,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// screeningRun is the state of one call of [edition.Screen].
+// screeningRun is the state of one call of [Edition.Screen].
 type screeningRun struct {
 	list   *Edition
 	result *Screening
@@ -45,7 +45,7 @@ type pendingKey struct {
 
 func (k *pendingKey) evaluated() bool { return len(k.outputs) == len(k.question.Keys) }
 
-// Questions returns how many questions [edition.Screen] would count against the quota for these
+// Questions returns how many questions [Edition.Screen] would count against the quota for these
 // keys. Invalid keys and those in the record cost none.
 func (l *Edition) Questions(keys [][]string) (int, error) {
 	run := l.newRun(AnswersFor(keys))
@@ -62,8 +62,9 @@ func (l *Edition) Questions(keys [][]string) (int, error) {
 //
 // Nodes learn how many keys this account asks, and when. The calls and their sizes do not depend on
 // the keys or on the answers. Screen closes the client's idle connections, except those of a
-// [Config.Transport], before it checks or searches a row. The time of that search depends on the
-// entries found, so the caller should not call a node right afterwards, nor because of an answer.
+// client.Config.Transport, before it checks or searches a row. The time of that search depends on
+// the entries found, so the caller should not call a node right afterwards, nor because of an
+// answer.
 func (l *Edition) Screen(ctx context.Context, keys [][]string) (*Screening, error) {
 	return l.ScreenAnswers(ctx, AnswersFor(keys))
 }

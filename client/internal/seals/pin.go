@@ -19,7 +19,7 @@ type Pin struct {
 	Newest map[abi.Address]SeenRecord `json:"newest"`
 	// Several is set for good once a record of the name has had more than one member.
 	Several bool `json:"several_members,omitempty"`
-	// Garbled is set for good once [OpenOptions.Isolated] has relied on the name's garbled rows.
+	// Garbled is set for good once client.OpenOptions.Isolated has relied on the name's garbled rows.
 	Garbled bool `json:"garbled,omitempty"`
 	// Modules has the modules that were opened by the name, and LatestModule is the last new one.
 	Modules      map[abi.Digest]SeenModule `json:"modules,omitempty"`

@@ -24,7 +24,8 @@ const (
 	KindBrain = string(seal.Brain)
 )
 
-// ErrNoSeal is returned, together with [ErrRefused], when no seal has the given name or number.
+// ErrNoSeal is returned, together with [base.ErrRefused], when no seal has the given name or
+// number.
 var ErrNoSeal = errors.New("no such seal")
 
 // Open describes a list or Brain whose secret stays with nodes that its author chose. The author

@@ -49,7 +49,7 @@ func (l *Table) Pin(acceptNew bool) error {
 		})
 }
 
-// problem attaches a [Problem] to an error of allows.
+// problem attaches a [base.Problem] to an error of allows.
 func (p libraryPin) problem(r Record, err error) error {
 	if r.Author == p.Author {
 		return base.Explain(err, base.ProblemLibraryChanged, "library", r.Name)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-
-	"connectrpc.com/connect"
+	"slices"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
@@ -62,9 +62,8 @@ type Node struct {
 	Address abi.Address
 	URL     string
 	Calls   cerberusv1connect.LibraryServiceClient
-	// absent reports whether a node is unreachable, which contradicts no other node's response.
-func absent(err error) bool {
-	return errors.Is(err, base.ErrUnreachable) && !base.RefusedFor(err, Loading)
+	// Absent reports that the latest scan did not reach the node.
+	Absent atomic.Bool
 }
 
 // String names the node in errors.
@@ -136,12 +135,9 @@ func (l *Table) has(node abi.Address) bool {
 // Loading is the reason that a node gives while it is still loading the library.
 const Loading = "library_loading"
 
-// Absent reports whether a node is unreachable or does not support libraries. Neither contradicts
-// another node's response.
+// absent reports whether a node is unreachable, which contradicts no other node's response.
 func absent(err error) bool {
-	var refused *base.RPCError
-	return errors.Is(err, base.ErrUnreachable) && !base.RefusedFor(err, Loading) ||
-		errors.As(err, &refused) && refused.Code == connect.CodeUnimplemented
+	return errors.Is(err, base.ErrUnreachable) && !base.RefusedFor(err, Loading)
 }
 
 // greet asks one node for its signature, and adds it to those that have signed.

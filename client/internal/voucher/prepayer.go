@@ -177,8 +177,8 @@ func (p *Prepayer) Close(ctx context.Context, s *Session) (receipt *uint64, _ er
 	return p.payer.closeSession(ctx, s.Token, 0)
 }
 
-// CloseLost ends the session of an earlier process, whose token is lost. It would hold the account's
-// credit until it expires.
+// CloseLost ends the session of an earlier process, whose token is lost. It would hold the
+// account's credit until it expires.
 func (p *Prepayer) CloseLost(ctx context.Context, id [typed.NonceBytes]byte) {
 	_, _ = p.payer.closeSession(ctx, id[:], 0)
 }
