@@ -96,7 +96,9 @@ func (b *Brain) chooseKey(ctx context.Context, s *sending) (err error) {
 	return j.record(j.entry)
 }
 
-func (b *Brain) releaseKey(ctx context.Context, s *sending) { b.client.keyring.Release(ctx, s.key) }
+func (b *Brain) releaseKey(ctx context.Context, s *sending) {
+	b.client.keyring.Release(ctx, s.key)
+}
 
 // claimKey sets the key of a new task. Refused rows count too, because a node sees when the key
 // changes.

@@ -65,7 +65,8 @@ func (c *Client) VerifyCertificate(
 		cert.Outdated = !bytes.Equal(last, cert.Request[:])
 	}
 	if own {
-		_ = c.conn.Store.Remove(cert.Model.unansweredFile(cert.Request)) // A failure only keeps a warning.
+		// A failure only keeps a warning.
+		_ = c.conn.Store.Remove(cert.Model.unansweredFile(cert.Request))
 	}
 	return cert, nil
 }

@@ -84,7 +84,8 @@ func (c *Client) toLeader(ctx context.Context, err error) error {
 		return err // its own fix is there
 	}
 	told := *refused
-	told.Fix = "go to the leader: --node " + transport.EndpointURL(base.Clean(status.GetLeaderEndpoint()))
+	leader := transport.EndpointURL(base.Clean(status.GetLeaderEndpoint()))
+	told.Fix = "go to the leader: --node " + leader
 	return &told
 }
 

@@ -272,7 +272,8 @@ func (r *remote) candidates(ctx context.Context) []*productNode {
 	if len(regions) == 0 {
 		list = c.conn.Transport.Named()
 	}
-	members, _ := c.conn.Transport.ListNodes(ctx) // the named nodes report why the cluster does not answer
+	// The named nodes report why the cluster does not answer.
+	members, _ := c.conn.Transport.ListNodes(ctx)
 	for _, m := range members[:min(len(members), transport.NodesMax)] {
 		inRegion := len(regions) == 0 || slices.Contains(regions, m.GetRegion())
 		if m.GetMiner() && inRegion && m.GetEndpoint() != "" && len(m.GetAddress()) == abi.AddressBytes {

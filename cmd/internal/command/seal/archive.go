@@ -51,7 +51,8 @@ func forgetVersion(ctx context.Context, env *cli.Env, conn *cli.Conn, digest str
 			"prints it")
 	}
 
-	if err := lockSeals(ctx, env, func() error { return publish.New(conn.Client).ForgetVersion(module) }); err != nil {
+	forget := func() error { return publish.New(conn.Client).ForgetVersion(module) }
+	if err := lockSeals(ctx, env, forget); err != nil {
 		return err
 	}
 

@@ -168,8 +168,8 @@ type ModuleVersion struct {
 	Plans        []*PlanRef             `protobuf:"bytes,10,rep,name=plans,proto3" json:"plans,omitempty"`
 	// Tasks of this version that have not ended.
 	OpenTasks uint64 `protobuf:"varint,11,opt,name=open_tasks,json=openTasks,proto3" json:"open_tasks,omitempty"`
-	// When the newest task of a kept version was submitted. It is 0 if the cluster remembers no such
-	// task, and for other versions.
+	// When the newest task of a kept version was submitted, and in ListBrains that of the active one.
+	// It is 0 if the cluster remembers no such task, and for other versions.
 	LastTaskMs    int64 `protobuf:"varint,12,opt,name=last_task_ms,json=lastTaskMs,proto3" json:"last_task_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
