@@ -117,4 +117,3 @@ func (b *Brain) SampleRequest() ([]byte, error) {
 
 // sampleTextBytes is the length of the texts in a sample request.
 const sampleTextBytes = 40
-

@@ -120,4 +120,3 @@ func nodeKey(t testing.TB, b byte) *identity.Key {
 }
 
 const testCluster = "c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1"
-

@@ -103,4 +103,3 @@ func (c *Client) eachOwnSeal(ctx context.Context, fn func(*client.Seal, *authore
 }
 
 func period(s *client.Seal) time.Duration { return s.LastDay.Sub(s.Date) }
-

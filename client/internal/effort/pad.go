@@ -4,8 +4,6 @@ import (
 	"context"
 	"runtime"
 	"time"
-
-	
 )
 
 // wasmSlowdown is the factor by which a budget grows in a browser.
