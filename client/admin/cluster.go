@@ -54,8 +54,8 @@ func (c *Client) removeNode(ctx context.Context, node abi.Address, force bool) e
 	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.conn.Nodes.RemoveNode(ctx, &cerberusv1.RemoveNodeRequest{Address: node[:],
-		Force: force})
+	req := &cerberusv1.RemoveNodeRequest{Address: node[:], Force: force}
+	_, err := c.conn.Nodes.RemoveNode(ctx, req)
 	return base.WrapRPC("remove node", err)
 }
 

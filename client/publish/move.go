@@ -143,8 +143,7 @@ func (m *mover) checkAccounts(ctx context.Context) error {
 // findSeals selects the seals of the move. It publishes nothing, so a refused move has no effect.
 func (m *mover) findSeals(ctx context.Context) error {
 	from := m.moved.From
-	err := m.client.eachOwnSeal(ctx, func(s *client.Seal,
-		_ *authored) error {
+	err := m.client.eachOwnSeal(ctx, func(s *client.Seal, _ *authored) error {
 		return m.addSeal(ctx, s)
 	})
 	if err != nil || len(m.seals) > 0 {

@@ -73,8 +73,8 @@ func Open(
 		}
 		return record, err
 	}
-	if err := l.Meet(ctx, served.Greeting{&cerberusv1.GetLibraryRequest{Name: name},
-		read}); err != nil {
+	greeting := served.Greeting{Request: &cerberusv1.GetLibraryRequest{Name: name}, Read: read}
+	if err := l.Meet(ctx, greeting); err != nil {
 		return nil, err
 	}
 	if err := seals.RefuseUnsealed(c, name, opts.AcceptNew); err != nil {
@@ -108,7 +108,8 @@ func readRecord(
 		return nil, nil, err
 	}
 	r := &served.Record{
-		name, abi.Address(said.GetAuthor()), said.GetSerial(), digest, said.GetPublishedMs(),
+		Name: name, Author: abi.Address(said.GetAuthor()), Serial: said.GetSerial(), Digest: digest,
+		PublishedMS: said.GetPublishedMs(),
 	}
 	if header.Name != r.Name || header.Serial != r.Serial {
 		return nil, nil, fmt.Errorf("the header is for %s %d, not for serial %d", header.Name,

@@ -165,9 +165,8 @@ func (a *Answer) Incomplete() string {
 // Refuse records why the key was not asked.
 func (a *Answer) Refuse(reason string, err error) {
 	a.Status, a.Reason, a.Err = NotAsked, reason, err
-	a.Cause = base.Clean(strings.TrimPrefix(strings.TrimPrefix(err.Error(),
-		base.ErrUsage.Error()+": "),
-		base.ErrRefused.Error()+": "))
+	cause := strings.TrimPrefix(err.Error(), base.ErrUsage.Error()+": ")
+	a.Cause = base.Clean(strings.TrimPrefix(cause, base.ErrRefused.Error()+": "))
 }
 
 // set records the result of a search whose rows have been verified.

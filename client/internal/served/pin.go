@@ -54,9 +54,8 @@ func (p libraryPin) problem(r Record, err error) error {
 	if r.Author == p.Author {
 		return base.Explain(err, base.ProblemLibraryChanged, "library", r.Name)
 	}
-	return base.Explain(err, base.ProblemLibraryChanged, "library", r.Name, "author",
-		r.Author.String(),
-		"old_author", p.Author.String())
+	return base.Explain(err, base.ProblemLibraryChanged, "library", r.Name,
+		"author", r.Author.String(), "old_author", p.Author.String())
 }
 
 // allows refuses a different author, and any change of the texts other than a newer version.

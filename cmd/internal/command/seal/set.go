@@ -63,8 +63,8 @@ func newSet(env *cli.Env) *cobra.Command {
 func setSeal(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, name string, terms publish.SealTerms,
 ) error {
-	kept, listErr := publish.New(conn.Client).KeptSeals(ctx,
-		name) // The seal's period may change below.
+	// The seal's period may change below.
+	kept, listErr := publish.New(conn.Client).KeptSeals(ctx, name)
 	status, err := publish.New(conn.Client).SetSeal(ctx, name, terms)
 	if err != nil {
 		return err
