@@ -21,8 +21,7 @@ const (
 // figures are microseconds of one core of the machine that docs/benchmarks describes, from counts
 // and fixed prices: equal everywhere, and right within a factor of two. Verify is checking a proof,
 // VerifyCommitted checking one on a committed key set, and Rerun executing the Plan on the
-// reference engine, which runs everywhere; `cerberus bench proofs` has the times of the native
-// engine beside them.
+// reference engine, which runs everywhere.
 type Advice struct {
 	Verify, VerifyCommitted, Rerun int64
 }
@@ -39,7 +38,7 @@ func (a Advice) Word() string {
 	}
 }
 
-// The prices, fitted to the table of `cerberus bench proofs`.
+// The prices, fitted to the table of release 0.8.0's `cerberus bench proofs`.
 const (
 	// butterflyPs is a butterfly of the reference engine's transform, in picoseconds, and
 	// wordPs any other operation on a residue.
