@@ -2,12 +2,17 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/seals"
 	"github.com/cerberus-host/cerberus/internal/phases"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/wording"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -129,4 +134,49 @@ func (c *Client) noticeOnce(ctx context.Context, pinned abi.Digest, active, text
 	if _, told := c.keptNotices.LoadOrStore(pinned.String()+active, true); !told {
 		c.event(ctx, Event{Phase: phases.KeptVersion, Detail: text})
 	}
+}
+
+// findAny returns the public Brain or else the sealed Brain of a name or number. Only a seal has an
+// author, so a caller that names one gets no public Brain. signers are those of findVersion.
+func (c *Client) findAny(
+	ctx context.Context, name string, pin *abi.Digest, opts SealOptions, signers ...abi.Address,
+) (*found, *Seal, error) {
+	var public error
+	if opts.Author.IsZero() {
+		f, err := c.lookUp(ctx, name, pin)
+		if err == nil {
+			// The two differ if name is a number.
+			return f, nil, cmp.Or(seals.RefuseUnsealed(c.conn, name, opts.AcceptNew),
+				seals.RefuseUnsealed(c.conn, f.GetBrain().GetName(), opts.AcceptNew))
+		}
+		if !errors.Is(err, ErrRefused) {
+			return nil, nil, err
+		}
+		public = err
+	}
+	s, err := c.Seal(ctx, name, opts)
+	switch {
+	case public != nil && errors.Is(err, ErrNoSeal):
+		return nil, nil, public
+	case errors.Is(err, ErrNoSeal):
+		return nil, nil, fmt.Errorf("%w. Naming an author excludes public Brains", err)
+	case errors.Is(err, ErrVerification), errors.Is(err, seal.ErrExpired):
+		return nil, nil, base.NotAsked(ctx, name, err)
+	case err != nil:
+		return nil, nil, err
+	case s.Kind != SealBrain:
+		return nil, nil, fmt.Errorf("%w: %s %w", ErrUsage, s.Name, wording.ErrSealedList)
+	case pin != nil && *pin != s.Subject:
+		kept := seals.FindVersion(ctx, c.conn, s, *pin, signers)
+		if kept == nil {
+			return nil, nil, fmt.Errorf("%w: Brain %s runs %s, %w %s, which its author no longer offers",
+				ErrRefused, s.Name, s.Subject, ErrNotPinned, pin)
+		}
+		c.noticeKeptSeal(ctx, s, kept)
+		kept.KeptFor = s.Name
+		s = kept
+	}
+	record := &cerberusv1.Brain{Number: uint32(s.Brain), Name: s.Name, Price: s.Price}
+	return &found{GetBrainResponse: &cerberusv1.GetBrainResponse{Brain: record}, module: s.Subject},
+		s, nil
 }

@@ -14,9 +14,9 @@
 //
 // [Client.Export] and [Client.Verify] move attestations to other machines, in a [Pack].
 //
-// Start with [New], which creates a [Client] from a [Config], and [Brain.Ask], which answers one
-// request. A [Store] holds keys, pins and caches: [DirStore] on disk, and [MemStore] in memory,
-// also in a browser (the package builds for js/wasm).
+// Start with [New], which creates a [Client] from a [Config], [Client.Open], which opens a Brain,
+// and [Brain.Ask], which answers one request. A [Store] holds keys, pins and caches: [DirStore] on
+// disk, and [MemStore] in memory, also in a browser (the package builds for js/wasm).
 //
 // The client trusts on first use ([Lock]). It pins a cluster's id at first contact with a node's
 // address, a Brain's module digest, and whether and under which setup a cluster proves. A later
@@ -114,6 +114,15 @@
 // --allow-development-setup is [OpenOptions.AllowDevelopmentSetup], --signer is
 // [OpenOptions.Signers], --with is a [Source], and `cerberus setup trust` is
 // [Client.TrustSetupDigest].
+//
+// # For maintainers
+//
+// brain.go opens a Brain, whose name brain_versions.go resolves. A request (ask.go) or a table
+// (stream.go) then takes way_public.go or way_sealed.go. Both run the guest (encode.go) in padded
+// time (timing.go), and upload keys (upload.go). Package host describes the node's side.
+//
+// Package publish has the vendor's side of seals, and package admin manages a cluster. Each of the
+// other subjects above has a package below internal.
 //
 // # Caveats
 //

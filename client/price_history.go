@@ -12,8 +12,8 @@ import (
 func (c *Client) LastPrice(name string) string {
 	c.conn.PinsMu.Lock()
 	defer c.conn.PinsMu.Unlock()
-	prices, _ := connection.ReadTable[string](c.conn.Store,
-		connection.PricesFile) // A corrupt file has no prices.
+	// A corrupt file has no prices.
+	prices, _ := connection.ReadTable[string](c.conn.Store, connection.PricesFile)
 	return prices[c.priceKey(name)]
 }
 

@@ -151,7 +151,8 @@ func TestKeepAvailable(t *testing.T) {
 	}
 	conn.Close()
 
-	if _, err := c.Seals(t.Context()); err != nil || c.Node() != second.server.URL {
+	_, err = c.conn.Nodes.ListNodes(t.Context(), &cerberusv1.ListNodesRequest{})
+	if err != nil || c.Node() != second.server.URL {
 		t.Errorf("the read has ended at %s: %v", c.Node(), err)
 	}
 }

@@ -12,8 +12,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/phases"
 )
 
-// publicWay asks a Brain whose model everybody has. A request becomes a task (task.go), whose proof
-// or rerun is checked before its outputs are decrypted (attest.go) and rounded (rounding.go).
+// publicWay asks a Brain whose model everybody has. A request becomes a task (task_run.go), which
+// is sent and awaited (task_send.go). Its proof (attest.go) or rerun (rerun.go) is checked before
+// the outputs are decrypted (encrypt.go) and rounded (rounding.go).
 type publicWay struct{ brain *Brain }
 
 func (w publicWay) load(ctx context.Context, module []byte) (err error) {

@@ -12,7 +12,8 @@ import (
 )
 
 // sealedWay asks a Brain whose model only the members of a seal have. Every request is a row of a
-// stream (seal_stream.go), which package exchange pays for and a protocol encrypts.
+// stream (seal_stream.go), which package exchange pays for, and package ckks or garbled encrypts
+// (seal_garbled.go chooses). The guest runs in seal_guest.go.
 type sealedWay struct{ brain *Brain }
 
 // load needs only the newest guest, because the client runs no infer.

@@ -13,6 +13,9 @@
 // open.go and work.go create and connect the components, boot.go runs the startup sequence,
 // and setup.go gives the cluster the setup for its proofs.
 //
+// A public Brain's task passes api, internal/service, the log, miner and validator. A question to a
+// seal goes from api to internal/seal/member.
+//
 // # Caveats
 //
 // Only one process can use a data directory. A failed fsync is fatal: Wait returns the error,

@@ -1,6 +1,9 @@
 // Package publish is the vendor's side of seals: it publishes a sealed Brain or list, and renews,
 // sells, moves and proves it.
 //
+// Start at [Client.PublishSealedBrain] (brain.go) or [Client.PublishList] (list.go). A node
+// receives the record in host/internal/service/seal.go.
+//
 // Every change signs the seal's next record. A draft (draft.go) starts from the store's copy of the
 // previous one (store.go), seals the secret and the quotas to the members, and has them confirm.
 // The store is written before anything is sent, so that no serial is signed twice.

@@ -2,15 +2,15 @@
 // into blocks, the payment of each block and its journal entry, the retries, and the check of the
 // members' signatures.
 //
-// It knows no encryption. A [Protocol] turns rows into a [Query], and opens the [SignedAnswer]. The
-// package may use base, retry, transport, voucher, members and journal, and the check of the layers
-// keeps fhe, face, blind and keyring out of it.
+// It knows no encryption. A [Protocol] turns rows into a [Query], and opens the [SignedAnswer];
+// packages ckks and garbled implement it. The package may use base, retry, transport, voucher,
+// members and journal, and the check of the layers keeps fhe, face, blind and keyring out of it.
 //
 // # The way of a block
 //
-// [Stream.Plan] chooses a protocol, a size and the members for the next rows (planner.go), or finds
-// the block in the journal. [Job.Run] then recovers from failures at four levels, each of which
-// changes one more thing:
+// [Stream.Plan] (stream.go) has planner.go choose a protocol, a size and the members for the next
+// rows, or finds the block in the journal. [Job.Run] then recovers from failures at four levels,
+// each of which changes one more thing:
 //
 //	level    a retry has                    where
 //	attempt  the same member and voucher    call.do

@@ -1,5 +1,6 @@
 // Package service implements the Connect services of the public API: tasks, blobs, Brains,
-// libraries, nodes, accounts and the network.
+// libraries, seals, nodes, accounts and the network. tasks.go queues tasks for package miner.
+// seal.go publishes seals, whose questions package seal/member answers.
 //
 // [New] creates one backend for each service of the schema. A backend first checks the state
 // and rejects requests that cannot succeed, then proposes a command in the name of the client

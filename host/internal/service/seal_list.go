@@ -1,7 +1,9 @@
 package service
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -54,4 +56,38 @@ func served(v *state.View, header abi.Digest) (newest, ok bool) {
 // refuseEdition refuses a header that was replaced, removed or never published.
 func refuseEdition(field string) error {
 	return api.Refuse(api.UnknownLibrary, field, "no collection with this header is available")
+}
+
+// checkList refuses a list unless parts are the blobs that its header names, and hint and row
+// digests belong to its table.
+func (b *seals) checkList(ctx context.Context, header abi.Digest, parts [][]byte) error {
+	err := b.read(ctx, func(v *state.View) error { return committed(v, "record", header) })
+	if err != nil {
+		return err
+	}
+	h, err := b.shelf.ListHeader(ctx, header)
+	if err != nil {
+		return refusal(err)
+	}
+	var named [][]byte
+	for _, part := range h.Blobs() {
+		named = append(named, part.Digest[:])
+	}
+	slices.SortFunc(named, bytes.Compare)
+	if !slices.EqualFunc(slices.CompactFunc(named, bytes.Equal), parts, bytes.Equal) {
+		return api.Refuse(api.InvalidArgument, "part_digests", "the list's header names other blobs")
+	}
+	err = b.read(ctx, func(v *state.View) error {
+		for _, part := range h.Blobs() {
+			if blobBytes(v, part.Digest) != part.Bytes {
+				return api.Refuse(api.UnknownBlob, "part_digests",
+					"no blob of %d bytes with digest %s is committed", part.Bytes, part.Digest)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return refusal(b.shelf.ReadyList(ctx, header))
 }
