@@ -119,7 +119,7 @@ func TestStricter(t *testing.T) {
 }
 
 func TestImage(t *testing.T) {
-	data, err := os.ReadFile("../../../../proto/image.binpb")
+	data, err := os.ReadFile("../../../proto/image.binpb")
 	if err != nil {
 		t.Fatal(err)
 	}
