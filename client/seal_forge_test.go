@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -82,6 +83,8 @@ func publishWithEnvelope(
 	for _, part := range terms.Parts {
 		req.PartDigests = append(req.PartDigests, part[:])
 	}
+	slices.SortFunc(req.GetPartDigests(), bytes.Compare)
+	req.PartDigests = slices.CompactFunc(req.GetPartDigests(), bytes.Equal)
 	if err := sendSeal(ctx, c, req); err != nil {
 		return err
 	}

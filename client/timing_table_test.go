@@ -114,7 +114,8 @@ func wideModel(t *testing.T) *Brain {
 		}
 	}
 	check()
-	module, _, err := pack.Guest(pack.Current())
+	guests := pack.Guests()
+	module, _, err := pack.Guest(guests[len(guests)-2])
 	check()
 	module, err = pack.Put(module, r)
 	check()

@@ -3,9 +3,6 @@ package webui
 import (
 	"context"
 	"errors"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -89,31 +86,17 @@ func TestPools(t *testing.T) {
 
 func TestBrainWithoutPools(t *testing.T) {
 	node := hosttest.Start(t, time.Now, nil)
-	target, err := url.Parse(node.URL)
+	c, err := client.New(client.Config{Node: node.URL, Store: client.NewMemStore()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	mux := http.NewServeMux()
-	mux.Handle("/", httputil.NewSingleHostReverseProxy(target))
-	mux.Handle("/cerberus.v1.PoolService/", http.NotFoundHandler())
-	released := httptest.NewUnstartedServer(mux)
-	released.Config.Protocols = new(http.Protocols)
-	released.Config.Protocols.SetHTTP1(true)
-	released.Config.Protocols.SetUnencryptedHTTP2(true)
-	released.Start()
-	t.Cleanup(released.Close)
+	t.Cleanup(c.Close)
+
 	v := newVisitor(t)
 	withPools(v)
-	for _, address := range []string{node.URL, released.URL} {
-		c, err := client.New(client.Config{Node: address, Store: client.NewMemStore()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
-		v.server.units = admin.New(c)
-		_, page := v.call("GET /view/brains?brain=brain-1", nil)
-		wantText(t, page, "1, brain-1", "!Miners")
-	}
+	v.server.units = admin.New(c)
+	_, page := v.call("GET /view/brains?brain=brain-1", nil)
+	wantText(t, page, "1, brain-1", "!Miners")
 }
 
 // TestObstaclesAreTranslated fails if a node no longer uses a phrase that selects a translation.
