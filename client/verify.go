@@ -46,7 +46,8 @@ type Verification struct {
 	Counters    attest.Counters `json:"counters"`
 	Attestation Attestation     `json:"attestation"`
 	// Errors has the largest difference of each output from the exact formula, which is the proven
-	// bound plus the Brain's own error. It is nil for a Brain that declares no error of its own.
+	// bound, the client's rounding and the Brain's own error. It is nil for a Brain that declares no
+	// error of its own.
 	Errors map[string]float64 `json:"errors,omitempty"`
 	// Sampled reports that the Brain's own error rests on samples, so that Errors is no guarantee.
 	Sampled bool `json:"sampled,omitempty"`
@@ -142,7 +143,8 @@ func (c *Client) verify(
 		Attestation: verified(report),
 	}
 	if manifest := module.manifest; stated.AgainstFormula(manifest) {
-		v.Errors = stated.Whole(manifest.OutputsFor(st.Args), provenBounds(report.Noise))
+		rounded := stated.Rounded(provenBounds(report.Noise))
+		v.Errors = stated.Whole(manifest.OutputsFor(st.Args), rounded)
 		v.Sampled = manifest.Answer.Errors == abi.ErrorsSampled
 	}
 	return v, nil
