@@ -32,8 +32,10 @@ func newSecureNode(t *testing.T) *secureNode {
 	n := &secureNode{}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(&statusNode{
-		status: &cerberusv1.GetStatusResponse{Ready: true,
-			ClusterId: make([]byte, connection.ClusterIDBytes)},
+		status: &cerberusv1.GetStatusResponse{
+			Ready:     true,
+			ClusterId: make([]byte, connection.ClusterIDBytes),
+		},
 	}))
 	server := httptest.NewUnstartedServer(mux)
 	server.EnableHTTP2 = true

@@ -32,7 +32,7 @@ func deadlineAfterWaits(t *testing.T, c *Client, n int) context.Context {
 	t.Helper()
 	d := manualDeadline{context.WithoutCancel(t.Context()), make(chan struct{})}
 	expire := sync.OnceFunc(func() { close(d.done) })
-	c.conn.Env.OnEvent = func(e base.Event) {
+	c.conn.OnEvent = func(e base.Event) {
 		if n -= count(e.Phase == "wait for the node"); n <= 0 {
 			expire()
 		}

@@ -75,4 +75,4 @@ func WithEvents(ctx context.Context, tell func(Event)) context.Context {
 }
 
 // event sends an event to the client's callback and to those of the context.
-func (c *Client) event(ctx context.Context, e Event) { c.conn.Env.Emit(ctx, base.Event(e)) }
+func (c *Client) event(ctx context.Context, e Event) { c.conn.Emit(ctx, base.Event(e)) }

@@ -27,12 +27,14 @@ type (
 	// LanguageUsage sums up the calls of a [Language].
 	LanguageUsage = language.Usage
 
-	// Chat is a conversation with a chat Brain, and Message one of its messages.
-	Chat    = language.Chat
+	// Chat is a conversation with a chat Brain.
+	Chat = language.Chat
+	// Message is one turn of a conversation.
 	Message = language.Message
-	// ChatOptions configure [Chat.Reply], which returns a ChatReply.
+	// ChatOptions configure [Chat.Reply].
 	ChatOptions = language.ChatOptions
-	ChatReply   = language.ChatReply
+	// ChatReply is the result of [Chat.Reply].
+	ChatReply = language.ChatReply
 	// ChatTraffic estimates the traffic of an answer.
 	ChatTraffic = language.ChatTraffic
 

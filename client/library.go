@@ -26,8 +26,9 @@ type (
 	Library = libraries.Library
 	// LibraryOptions configure [Client.Library].
 	LibraryOptions = libraries.Options
-	// Found is the answer to a question, and Passage one of its texts.
-	Found   = libraries.Found
+	// Found is the answer to a question.
+	Found = libraries.Found
+	// Passage is one of the texts that were [Found].
 	Passage = libraries.Passage
 	// Signer is a node that has signed for a library or a list.
 	Signer = served.Signer

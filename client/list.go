@@ -26,16 +26,18 @@ const (
 )
 
 type (
-	// ListInfo is the public description of an edition of a list, and ListColumn one of its key
-	// columns.
-	ListInfo   = lists.ListInfo
+	// ListInfo is the public description of an edition of a list.
+	ListInfo = lists.ListInfo
+	// ListColumn is a key column with its rule of matching.
 	ListColumn = lists.Column
 	// Screening has the answers of one edition of a list to a series of keys.
 	Screening = lists.Screening
-	// ListAnswer is the answer for one key, with its ListStatus and each ListEntry that matches.
+	// ListAnswer is the answer for one key.
 	ListAnswer = lists.Answer
+	// ListStatus says whether a list has a key.
 	ListStatus = lists.Status
-	ListEntry  = lists.Entry
+	// ListEntry is an entry that matches a key.
+	ListEntry = lists.Entry
 
 	edition = lists.Edition
 )

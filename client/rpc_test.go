@@ -85,8 +85,10 @@ func (n *statusNode) RetireBrain(
 func (n *statusNode) dial(t *testing.T) *Client {
 	t.Helper()
 	if n.status == nil {
-		n.status = &cerberusv1.GetStatusResponse{Ready: true,
-			ClusterId: make([]byte, connection.ClusterIDBytes)}
+		n.status = &cerberusv1.GetStatusResponse{
+			Ready:     true,
+			ClusterId: make([]byte, connection.ClusterIDBytes),
+		}
 	}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(n))
@@ -179,8 +181,10 @@ func TestWaitReadyWaits(t *testing.T) {
 // TestCloseEndsConnections: a closed client leaves neither connections nor what serves them.
 func TestCloseEndsConnections(t *testing.T) {
 	n := &statusNode{
-		status: &cerberusv1.GetStatusResponse{Ready: true,
-			ClusterId: make([]byte, connection.ClusterIDBytes)},
+		status: &cerberusv1.GetStatusResponse{
+			Ready:     true,
+			ClusterId: make([]byte, connection.ClusterIDBytes),
+		},
 	}
 	mux := http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(n))
@@ -236,8 +240,10 @@ func TestNothingIsPinnedWithoutACluster(t *testing.T) {
 	if l, err := c.Pins(); err != nil || len(l.Clusters) != 0 {
 		t.Errorf("pinned %v, %v", l, err)
 	}
-	n.status = &cerberusv1.GetStatusResponse{Ready: true,
-		ClusterId: make([]byte, connection.ClusterIDBytes)}
+	n.status = &cerberusv1.GetStatusResponse{
+		Ready:     true,
+		ClusterId: make([]byte, connection.ClusterIDBytes),
+	}
 	if _, err := c.Connect(t.Context(), false); err != nil {
 		t.Error(err)
 	}

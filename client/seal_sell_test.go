@@ -135,8 +135,10 @@ func testSealOrders(t *testing.T, r *memberRig, a *sealAuthor) {
 	}))
 	a.check(publish.New(a.Client).KeepSeal(ctx, name, "kept"))
 	stale, direct := a.backup(r), a.node.next
-	sale := publish.Sale{Seal: name, Client: u.Address(), Questions: 10,
-		Order: strings.Repeat("7", 40)}
+	sale := publish.Sale{
+		Seal: name, Client: u.Address(), Questions: 10,
+		Order: strings.Repeat("7", 40),
+	}
 	for i, f := range []failOnce{
 		{direct, "PublishSeal", 0, false},
 		{direct, "PublishSeal", 0, true},

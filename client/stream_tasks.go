@@ -105,7 +105,7 @@ func (p *publicStream) run(
 	if reason := p.cannotResume(entry, layout); found && reason != "" {
 		if found = false; entry.Price != "" {
 			entry.Lost, entry.LostPrice = entry.Lost+1, entry.LostPrice+entry.Amount()
-			b.client.conn.Env.Emit(ctx, journal.PayAgain(len(rows), first.index, reason))
+			b.client.conn.Emit(ctx, journal.PayAgain(len(rows), first.index, reason))
 		}
 	}
 

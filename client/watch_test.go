@@ -56,7 +56,7 @@ func (n *taskNode) dial(t *testing.T) (*Client, func() []string) {
 	mux.Handle(cerberusv1connect.NewTaskServiceHandler(n))
 	c := dial(t, mux)
 	var phases []string
-	c.conn.Env.OnEvent = func(e base.Event) { phases = append(phases, e.Phase) }
+	c.conn.OnEvent = func(e base.Event) { phases = append(phases, e.Phase) }
 	return c, func() []string { return slices.Compact(phases) }
 }
 
@@ -118,7 +118,7 @@ func TestWatchEnds(t *testing.T) {
 		t.Errorf("%d streams, %v", n.count(), err)
 	}
 	ctx, stop := context.WithCancel(t.Context())
-	c.conn.Env.OnEvent = func(base.Event) { stop() }
+	c.conn.OnEvent = func(base.Event) { stop() }
 	if _, err = c.watch(ctx, task, false); !errors.Is(err, context.Canceled) ||
 		errors.Is(err, ErrUnreachable) {
 		t.Errorf("cancelled: %v", err)

@@ -71,8 +71,10 @@ func newShop(b *testing.B, opening time.Time) *shop {
 
 	ctx, brain, buyer := b.Context(), blindtest.New(b), s.buyer.Address()
 	check(nil, host.Signed(ctx, s.node.Node, s.node.Admin.Key, host.PaidOnResult()))
-	check(admin.New(vendor).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: buyer[:],
-		Amount: "10000000"}))
+	check(admin.New(vendor).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
+		To:     buyer[:],
+		Amount: "10000000",
+	}))
 	check(publish.New(vendor).PublishSealedBrain(ctx, brain.Module, brain.Model,
 		publish.SealTerms{Name: "risk", Brain: 1, Price: "0.01"}))
 

@@ -1,8 +1,10 @@
 package publish
 
-import "github.com/cerberus-host/cerberus/client"
+import (
+	"testing"
 
-import "testing"
+	"github.com/cerberus-host/cerberus/client"
+)
 
 func TestAgreedQuotas(t *testing.T) {
 	one, two := SealUsage{Quotas: SealQuotas{Anybody: 1}}, SealUsage{Quotas: SealQuotas{Anybody: 2}}

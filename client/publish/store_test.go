@@ -30,6 +30,8 @@ const (
 // The samples were written once, and every later version has to read all their fields.
 func TestStoredSealFormats(t *testing.T) {
 	quotas := seal.Quotas{Accounts: map[abi.Address]uint64{{1}: 10}, Anybody: 3}
+	newest := map[abi.Address]seals.SeenRecord{{1}: {Serial: 7, Record: abi.Digest{4}}}
+	module := seals.SeenModule{Members: []abi.Address{{6}}, Several: true}
 	for path, c := range map[string]struct{ want, got any }{
 		authoredSample: {&authored{
 			Format: authoredFormat, Serial: 8,
@@ -60,14 +62,14 @@ func TestStoredSealFormats(t *testing.T) {
 		}, new(secretHistory)},
 		sealPinsSample: {map[string]seals.Pin{
 			"cluster/watch": {
-				Author: abi.Address{1}, Newest: map[abi.Address]seals.SeenRecord{{1}: {7, abi.Digest{4}}},
+				Author: abi.Address{1}, Newest: newest,
 				Several: true,
 			},
 		}, new(map[string]seals.Pin)},
 		sealModulesSample: {map[string]seals.Pin{
 			"cluster/risk": {
-				Author: abi.Address{1}, Newest: map[abi.Address]seals.SeenRecord{{1}: {7, abi.Digest{4}}},
-				Modules:      map[abi.Digest]seals.SeenModule{{5}: {[]abi.Address{{6}}, true}},
+				Author: abi.Address{1}, Newest: newest,
+				Modules:      map[abi.Digest]seals.SeenModule{{5}: module},
 				LatestModule: abi.Digest{5},
 			},
 		}, new(map[string]seals.Pin)},

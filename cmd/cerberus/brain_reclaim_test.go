@@ -39,12 +39,16 @@ func TestReclaim(t *testing.T) {
 	terms, err := billing.PresetTerms("community")
 	check(errors.Join(err, admin.New(c).SetNetwork(ctx, terms)))
 	owner := c.Address()
-	_, err = admin.New(c).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: owner[:],
-		Amount: "102400000"})
+	_, err = admin.New(c).IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
+		To:     owner[:],
+		Amount: "102400000",
+	})
 	check(err)
 	for range abi.BrainsMax {
-		_, err := admin.New(c).Act(ctx, &typed.MintBrain{Route: "stake",
-			MaxCost: typed.Amount(ledger.StakePrice)})
+		_, err := admin.New(c).Act(ctx, &typed.MintBrain{
+			Route:   "stake",
+			MaxCost: typed.Amount(ledger.StakePrice),
+		})
 		check(err)
 	}
 	daysAgo.Store(31)

@@ -124,8 +124,8 @@ func (c *Conn) WaitReady(ctx context.Context) error {
 // checkRelease refuses a node of a release before 0.8.0. Those up to 0.4.0 call themselves "devel".
 func (c *Conn) checkRelease(version string) error {
 	var minor int
-	_, err := fmt.Sscanf(version, "0.%d.", &minor)
-	if version != "devel" && (err != nil || minor >= oldestMinor) {
+	parsed, _ := fmt.Sscanf(version, "0.%d.", &minor)
+	if version != "devel" && (parsed == 0 || minor >= oldestMinor) {
 		return nil
 	}
 

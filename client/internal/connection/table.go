@@ -33,6 +33,7 @@ func ReadTable[V any](store base.Store, file string) (map[string]V, error) {
 	return table, nil
 }
 
+// CorruptTable returns the error for a file of pins that cannot be read.
 func CorruptTable(file string, err error) error {
 	return fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", base.ErrStore, file, err)
 }

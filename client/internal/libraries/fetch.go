@@ -79,7 +79,7 @@ func (r *fetchedRows) open(index *library.Index, found *Found) (passages []score
 			passages = append(passages, scoredPassage{texts[j], r.scores[first+j]})
 		}
 	}
-	found.RowsFrom = &served.Signer{from.Address, from.URL}
+	found.RowsFrom = &served.Signer{Node: from.Address, URL: from.URL}
 	return passages
 }
 

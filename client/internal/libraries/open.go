@@ -33,7 +33,7 @@ type Options struct {
 	Padded bool
 }
 
-// Open is one version of a published collection of texts, ready to be asked. It is safe for
+// Library is one version of a published collection of texts, ready to be asked. It is safe for
 // concurrent use.
 type Library struct {
 	served.Table

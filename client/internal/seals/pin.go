@@ -26,6 +26,7 @@ type Pin struct {
 	LatestModule abi.Digest                `json:"latest_module,omitzero"`
 }
 
+// SeenRecord identifies the newest record of one author.
 type SeenRecord struct {
 	Serial uint64     `json:"serial"`
 	Record abi.Digest `json:"record"`

@@ -20,7 +20,7 @@ const (
 	quotaRetryTimeout = 500 * time.Millisecond
 )
 
-// AskQuota is the unused part of an account's quota for a seal, as the members report it.
+// Quota is the unused part of an account's quota for a seal, as the members report it.
 type Quota struct {
 	// Left is the number of questions that the responding members still allow. If the account uses
 	// the pool, other accounts can take them.

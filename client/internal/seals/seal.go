@@ -28,7 +28,7 @@ const (
 // number.
 var ErrNoSeal = errors.New("no such seal")
 
-// Open describes a list or Brain whose secret stays with nodes that its author chose. The author
+// Seal describes a list or Brain whose secret stays with nodes that its author chose. The author
 // has signed all fields but Brain, Price and Bytes, which are the node's unverified claims. Seals
 // are experimental.
 type Seal struct {

@@ -32,6 +32,7 @@ type TrafficSum struct {
 	all Traffic
 }
 
+// Add counts the bytes of one call.
 func (m *TrafficSum) Add(sent, received int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -39,6 +40,7 @@ func (m *TrafficSum) Add(sent, received int64) {
 	m.all.Received += received
 }
 
+// Total returns the sum so far.
 func (m *TrafficSum) Total() Traffic {
 	m.mu.Lock()
 	defer m.mu.Unlock()

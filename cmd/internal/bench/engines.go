@@ -244,7 +244,7 @@ func (c *contender) measurePolynomials(
 func takeTurns(
 	ctx context.Context, now, then estimate.Clock, budget time.Duration, first, second func() error,
 ) (a, b samples, err error) {
-	_, err = repeat(ctx, roundsMin, budget, func() error {
+	_, err = repeat(ctx, budget, func() error {
 		for _, side := range []struct {
 			do    func() error
 			clock estimate.Clock

@@ -71,7 +71,7 @@ func (b *bench) importModel(
 		r        *report.Report
 	)
 	price := func(compiled *fhe.Compiled, costs *spec.Costs) error {
-		_, work, err := worked(func() error {
+		work, err := worked(func() error {
 			run, err := runs.Measure(ctx, compiled, importedBudget)
 			row.RunMS = millis(run)
 			if err == nil {
@@ -82,7 +82,7 @@ func (b *bench) importModel(
 		measured += work
 		return err
 	}
-	_, work, err := worked(func() (err error) {
+	work, err := worked(func() (err error) {
 		r, err = importer.Import(ctx, spec.Options{
 			Model: file, Data: filepath.Join(dir, "rows.csv"), Name: row.Model, Out: b.scratch,
 			Agree: spec.DefaultAgree, Compiler: b.compiler, Price: price,

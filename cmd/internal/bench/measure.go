@@ -19,25 +19,23 @@ func timed(f func() error) (time.Duration, error) {
 	return time.Since(start), err
 }
 
-// worked returns how long f took and its processor time, of all cores; where that is not
-// known, the time that it took.
-func worked(f func() error) (took, work time.Duration, err error) {
+// worked returns the processor time of f, on all cores; where that is not known, the time that it
+// took.
+func worked(f func() error) (work time.Duration, _ error) {
 	runtime.LockOSThread() // see estimate.CPUTime
 	defer runtime.UnlockOSThread()
 	before := estimate.CPUTime()
-	took, err = timed(f)
+	took, err := timed(f)
 	if work = estimate.CPUTime() - before; work == 0 {
 		work = took
 	}
-	return took, work, err
+	return work, err
 }
 
-// repeat runs f at least low times, and on until the budget is spent.
-func repeat(
-	ctx context.Context, low int, budget time.Duration, f func() error,
-) (samples, error) {
+// repeat runs f at least roundsMin times, and on until the budget is spent.
+func repeat(ctx context.Context, budget time.Duration, f func() error) (samples, error) {
 	var s samples
-	for start := time.Now(); len(s) < low || time.Since(start) < budget; {
+	for start := time.Now(); len(s) < roundsMin || time.Since(start) < budget; {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}

@@ -15,15 +15,15 @@ func TestRepeat(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	broken := errors.New("broken")
 	n := 0
-	s, err := repeat(ctx, 3, 0, func() error { n++; return nil })
+	s, err := repeat(ctx, 0, func() error { n++; return nil })
 	if err != nil || n != 3 || len(s) != 3 {
 		t.Errorf("%d runs, %d samples, error %v", n, len(s), err)
 	}
-	if _, err := repeat(ctx, 3, 0, func() error { return broken }); !errors.Is(err, broken) {
+	if _, err := repeat(ctx, 0, func() error { return broken }); !errors.Is(err, broken) {
 		t.Errorf("error %v", err)
 	}
 	cancel()
-	if _, err := repeat(ctx, 3, time.Hour, func() error { return nil }); !errors.Is(err,
+	if _, err := repeat(ctx, time.Hour, func() error { return nil }); !errors.Is(err,
 		context.Canceled) {
 		t.Errorf("error %v", err)
 	}

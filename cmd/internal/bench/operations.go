@@ -95,7 +95,7 @@ func (c *contender) race(
 	for range racesMax {
 		var short, long samples
 		theirs = nil
-		if _, err := repeat(ctx, roundsMin, c.budget/2, func() error {
+		if _, err := repeat(ctx, c.budget/2, func() error {
 			for _, side := range []struct {
 				do    func() error
 				clock estimate.Clock

@@ -223,7 +223,7 @@ func (r *squeezedRun) execute(ctx context.Context, values, want map[string][]flo
 		}
 		inputs = append(inputs, cts...)
 	}
-	_, took, err := worked(func() (err error) {
+	took, err := worked(func() (err error) {
 		outputs, err = fhe.Execute(ctx, r.plan, r.keys, inputs, fhe.RunOptions{})
 		return err
 	})
