@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -134,7 +134,7 @@ func infer(
 ) (*fhe.Program, error) {
 	program, err := sandbox.RunInfer(ctx, args)
 	if err != nil {
-		return nil, base.SandboxError("infer", err)
+		return nil, effort.SandboxError("infer", err)
 	}
 	return program, nil
 }

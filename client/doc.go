@@ -117,9 +117,10 @@
 //
 // # For maintainers
 //
-// brain.go opens a Brain, whose name brain_versions.go resolves. A request (ask.go) or a table
-// (stream.go) then takes way_public.go or way_sealed.go. Both run the guest (encode.go) in padded
-// time (timing.go), and upload keys (upload.go). Package host describes the node's side.
+// brain.go opens a Brain, whose name brain_versions.go resolves and whose module describe.go reads.
+// A request (ask.go) or a table (stream.go) then takes way_public.go or way_sealed.go. Both parse
+// requests (request.go), run the guest (encode.go) in padded time (timing.go), and upload keys
+// (upload.go). Package host describes the node's side.
 //
 // Package publish has the vendor's side of seals, and package admin manages a cluster. Each of the
 // other subjects above has a package below internal.

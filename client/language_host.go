@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/client/internal/language"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/client/internal/voucher"
@@ -28,7 +28,7 @@ type languageBrain struct {
 func (b *Brain) loadGraph(ctx context.Context, module []byte) (err error) {
 	b.client.event(ctx, Event{Phase: "compile module"})
 	if b.sandbox, err = b.client.sandbox.Load(ctx, module); err != nil {
-		return base.SandboxError("load module", err)
+		return effort.SandboxError("load module", err)
 	}
 
 	m, err := language.NewModule(ctx, b.sandbox, b.module, b.manifest)
@@ -112,8 +112,8 @@ func (s *share) encodeMessage(
 	switch {
 	case err == nil:
 		return inputs, nil
-	case base.OutOfTime(err):
-		return nil, base.SandboxError("encode", err)
+	case effort.OutOfTime(err):
+		return nil, effort.SandboxError("encode", err)
 	default:
 		return nil, s.brain.encodeError(err)
 	}

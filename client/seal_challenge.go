@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -90,7 +91,7 @@ func (c *Client) LoadCommitted(
 	}
 	c.event(ctx, Event{Phase: "compile module"})
 	if b.sandbox, err = c.sandbox.Load(ctx, module); err != nil {
-		return nil, base.SandboxError("load module", err)
+		return nil, effort.SandboxError("load module", err)
 	}
 	return &CommittedModel{localBrain: b, Author: author, brain: b, subject: subject}, nil
 }
@@ -235,7 +236,7 @@ func (m *CommittedModel) Prover(
 
 	program, err := m.brain.sandbox.RunInfer(ctx, nil)
 	if err != nil {
-		return nil, base.SandboxError("run infer", err)
+		return nil, effort.SandboxError("run infer", err)
 	}
 	model, err := certificate.NewModel(m.Manifest(), program, file)
 	if err != nil {

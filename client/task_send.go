@@ -16,9 +16,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Every question takes one path: encode, check, send, collect, decrypt, decode. Ask and AskMany
-// take all of it through exchange. Submit stops after send, and Result begins at collect. Neither
-// send nor collect may depend on whether the request was refused, because a node would notice.
+// Every question takes one path: encode, check, send, collect, decrypt, decode. runTask takes it
+// as far as collect, and openTask does the rest. Submit stops after send, and Result begins at
+// collect. Neither may depend on whether the request was refused, because a node would notice.
 
 // sending is an encoded request on its way to a node.
 type sending struct {

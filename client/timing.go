@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/client/internal/language"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
@@ -319,7 +319,7 @@ func (c *calibration) err(ctx context.Context) error {
 		return fmt.Errorf("calibrate the module's budgets: %w", err)
 	}
 	if c.interrupted != nil {
-		return base.SandboxError("calibrate the module's budgets", c.interrupted)
+		return effort.SandboxError("calibrate the module's budgets", c.interrupted)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
@@ -58,7 +58,7 @@ func (b *Brain) budgetsFor(
 	if b.loadTableGuest != nil {
 		var err error
 		if guest, err = b.loadTableGuest(ctx); err != nil {
-			return nil, base.SandboxError("load module", err)
+			return nil, effort.SandboxError("load module", err)
 		}
 	}
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/stated"
@@ -264,7 +265,7 @@ func (c *Client) findModule(
 	}
 	sandbox, err := c.sandbox.Load(ctx, code)
 	if err != nil {
-		return nil, base.SandboxError("load module", err)
+		return nil, effort.SandboxError("load module", err)
 	}
 	var model fhe.Model
 	if m.Model != nil {

@@ -5,23 +5,24 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/phases"
 )
 
-// publicWay asks a Brain whose model everybody has. A request becomes a task (task_run.go), which
-// is sent and awaited (task_send.go). Its proof (attest.go) or rerun (rerun.go) is checked before
-// the outputs are decrypted (encrypt.go) and rounded (rounding.go).
+// publicWay asks a Brain whose model everybody has. A request becomes a task (task_run.go) of a
+// Plan (derive.go) under a key (renewal.go), which is sent and awaited (task_send.go). Its proof
+// (attest.go) or rerun (rerun.go) is checked before the outputs are decrypted (encrypt.go) and
+// rounded (rounding.go).
 type publicWay struct{ brain *Brain }
 
 func (w publicWay) load(ctx context.Context, module []byte) (err error) {
 	b := w.brain
 	b.loadTableGuest = b.fastestGuest(module)
 	if b.sandbox, err = b.client.sandbox.Load(ctx, module); err != nil {
-		return base.SandboxError("load module", err)
+		return effort.SandboxError("load module", err)
 	}
 
 	if b.manifest.Model == nil {

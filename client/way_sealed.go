@@ -5,22 +5,22 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
-// sealedWay asks a Brain whose model only the members of a seal have. Every request is a row of a
-// stream (seal_stream.go), which package exchange pays for, and package ckks or garbled encrypts
-// (seal_garbled.go chooses). The guest runs in seal_guest.go.
+// sealedWay asks a Brain whose model only the members of a seal have; seal_brain.go opens it. Every
+// request is a row of a stream (seal_stream.go), which package exchange plans and pays for, and
+// package ckks or garbled encrypts. The guest runs in seal_guest.go.
 type sealedWay struct{ brain *Brain }
 
 // load needs only the newest guest, because the client runs no infer.
 func (w sealedWay) load(ctx context.Context, module []byte) (err error) {
 	b := w.brain
 	if b.sandbox, err = b.fastestGuest(module)(ctx); err != nil {
-		return base.SandboxError("load module", err)
+		return effort.SandboxError("load module", err)
 	}
 	return nil
 }

@@ -13,8 +13,8 @@
 // open.go and work.go create and connect the components, boot.go runs the startup sequence,
 // and setup.go gives the cluster the setup for its proofs.
 //
-// A public Brain's task passes api, internal/service, the log, miner and validator. A question to a
-// seal goes from api to internal/seal/member.
+// A public Brain's task passes api, internal/service, the log in raftstore, miner and validator. A
+// question to a seal goes from api to internal/seal/member.
 //
 // # Caveats
 //

@@ -1,5 +1,6 @@
 // Package effort measures and pads the CPU time of a thread, so that the moment of the next call
-// tells a node nothing about the work before it.
+// tells a node nothing about the work before it. It also tells a lack of time from a fault of the
+// guest.
 package effort
 
 import (

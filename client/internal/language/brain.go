@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/connection"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/client/internal/language/enrol"
 	"github.com/cerberus-host/cerberus/client/internal/transport"
 	"github.com/cerberus-host/cerberus/client/internal/voucher"
@@ -41,7 +41,7 @@ func NewModule(
 ) (*Module, error) {
 	graph, err := sandbox.RunGraph(ctx)
 	if err != nil {
-		return nil, base.SandboxError("infer", err)
+		return nil, effort.SandboxError("infer", err)
 	}
 
 	model := enrol.Model{Module: digest, Manifest: manifest, Graph: graph}

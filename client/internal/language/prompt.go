@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/effort"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
@@ -87,8 +88,8 @@ func (b *Brain) readTemplates(ctx context.Context) error {
 		slots := make([]int32, b.Graph.Context-1)
 		inputs, err := b.sandbox.RunEncode(ctx, nil,
 			hostcall.Message{Role: key.role, Text: text, First: key.first, Slots: len(slots)}.Request())
-		if base.OutOfTime(err) {
-			interrupted = base.SandboxError("encode", err)
+		if effort.OutOfTime(err) {
+			interrupted = effort.SandboxError("encode", err)
 		}
 		if err != nil {
 			return template{err: fmt.Errorf("%w: Brain %s takes no message with the role %s there: %w",
@@ -216,7 +217,7 @@ func (l *Run) encode(
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("encode: %w", err)
 	}
-	if l.Local() && base.OutOfTime(p.refused) {
+	if l.Local() && effort.OutOfTime(p.refused) {
 		return p.refused
 	}
 	return nil

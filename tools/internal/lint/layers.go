@@ -35,8 +35,8 @@ func ClientOrder() Order {
 	return Order{
 		Dir: "client/internal",
 		Stages: []string{
-			"base effort keycount reasons language/answer language/enrol language/supply",
-			"retry", "transport", "connection keyring voucher", "members served language",
+			"base keycount reasons language/answer language/enrol language/supply",
+			"effort retry", "transport", "connection keyring voucher", "members served language",
 			"journal seals", "exchange libraries lists", "codec", "ckks garbled",
 		},
 	}

@@ -1,4 +1,5 @@
-// Package member serves the seals whose secrets authors have entrusted to this node.
+// Package member serves the seals whose secrets authors have entrusted to this node. A question
+// to a Brain enters at [Member.Run] (run.go), and seals.go holds the seals that it has opened.
 //
 // A [Member] takes signed calls that name it and one seal. It opens the seal's envelope with its
 // seal key, counts the call against the caller's quota, and only then uses the secret:

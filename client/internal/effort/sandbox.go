@@ -1,10 +1,11 @@
-package base
+package effort
 
 import (
 	"context"
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
@@ -15,10 +16,10 @@ func OutOfTime(err error) bool {
 		errors.Is(err, runtime.ErrDeadline) && !errors.Is(err, context.Canceled)
 }
 
-// SandboxError wraps an error of the sandbox, in [ErrRefused] unless time ran out.
+// SandboxError wraps an error of the sandbox, in [base.ErrRefused] unless time ran out.
 func SandboxError(doing string, err error) error {
 	if OutOfTime(err) {
 		return fmt.Errorf("%s: %w; retry when this machine is less busy", doing, err)
 	}
-	return fmt.Errorf("%w: %s: %w", ErrRefused, doing, err)
+	return fmt.Errorf("%w: %s: %w", base.ErrRefused, doing, err)
 }
