@@ -39,11 +39,15 @@ func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeRespo
 		if m.Quota != nil {
 			fmt.Fprintf(&models, ", quota %d", m.GetQuota())
 		}
-		if size := at.GarbledBytes[m.GetName()]; size > 0 {
-			fmt.Fprintf(&models, ", offers garbled rows of %s", display.Megabytes(int64(size)))
-		}
-		if slices.Contains(at.ownKeys, m.GetName()) {
+
+		size := int64(at.GarbledBytes[m.GetName()])
+		switch {
+		case slices.Contains(at.ownKeys, m.GetName()):
 			models.WriteString(", a key for each call")
+		case size > 0 && at.confidential:
+			fmt.Fprintf(&models, ", offers garbled rows of %s", display.Megabytes(size))
+		case size > 0:
+			fmt.Fprintf(&models, ", only garbled rows of %s, so callers share no key", display.Megabytes(size))
 		}
 		models.WriteString("\n")
 	}
@@ -52,7 +56,8 @@ func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeRespo
 	}
 
 	if at.confidential {
-		models.WriteString("results  confidential: keep sealed models' scores from the vendor and the public\n")
+		models.WriteString("results  confidential: callers may share keys, so keep sealed models' " +
+			"scores from the vendor and the public\n")
 	}
 
 	key := cmp.Or(at.Key, "$"+apikeys.Variable)
