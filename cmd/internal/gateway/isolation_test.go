@@ -48,7 +48,7 @@ func TestIsolatedCallsShareNoKey(t *testing.T) {
 	r.check(g.Prepare(t.Context(), "risk"))
 
 	var mu sync.Mutex
-	rowsByKey := make(map[abi.Digest]int)
+	rowsByKey, seen := make(map[abi.Digest]int), make(map[abi.Digest]bool)
 	proceed := make(chan struct{})
 	r.beforeRun = func(req *http.Request) {
 		body, _ := io.ReadAll(req.Body)
@@ -58,8 +58,16 @@ func TestIsolatedCallsShareNoKey(t *testing.T) {
 			t.Error(err)
 		}
 
+		// A run that takes long is polled or repeated.
+		if len(question.GetRun()) > 0 {
+			return
+		}
+
 		mu.Lock()
-		rowsByKey[abi.Digest(question.GetKeySet())] += max(1, int(question.GetRows()))
+		if input := abi.Digest(question.GetInputs()[0].GetDigest()); !seen[input] {
+			seen[input] = true
+			rowsByKey[abi.Digest(question.GetKeySet())] += max(1, int(question.GetRows()))
+		}
 		mu.Unlock()
 		<-proceed
 	}
