@@ -71,7 +71,8 @@ func (l *Language) decodeQuestion(
 	}
 	r.Timings.Total = r.Timings.Encode + r.Timings.Execute
 	if b.manifest.Task == abi.TaskEmbed {
-		if r.Vector = q.Output; q.Refused != nil {
+		r.Vector = q.Output
+		if q.Refused != nil {
 			return nil, q.Refused
 		}
 		return r, nil

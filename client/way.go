@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/journal"
 )
 
-// A way is what differs between a public and a sealed Brain. A public one sends tasks, and verifies
+// A way is the strategy for a public or a sealed Brain. A public one sends tasks, and verifies
 // their proofs. A sealed one pays its members, and checks their signatures. Both share the guest,
 // its padding, and the reading and delivery of rows.
 type way interface {

@@ -25,7 +25,7 @@ const readyPause = 200 * time.Millisecond
 // oldestMinor is the minor version of the oldest release whose nodes a client works with.
 const oldestMinor = 8
 
-// A Contact is what the first call to a node tells of its cluster.
+// A Contact holds the cluster ID, the setup and the status that a node has reported.
 type Contact struct {
 	ID [ClusterIDBytes]byte
 	// Cluster is the id in hex.

@@ -15,7 +15,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Cluster is what a statement is made of; an admin.Client is one.
+// Cluster provides the accounts and receipts of a statement; admin.Client implements it.
 type Cluster interface {
 	Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error)
 	BookedReceipts(
