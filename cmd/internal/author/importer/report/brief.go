@@ -182,7 +182,7 @@ func keysText(bytes int64) string {
 	if bytes == 0 {
 		return "no keys"
 	}
-	return "keys " + show.Bytes(bytes) + " once"
+	return show.Bytes(bytes) + " of keys"
 }
 
 // briefLists returns the lines whose length depends on the model: its public parts, and the numbers

@@ -138,7 +138,7 @@ func publicCostsText(c spec.Costs, line func(label, format string, args ...any))
 		return
 	}
 
-	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
+	line("costs", "%s, %s; %s of keys, %s for each question, %s back; a node needs %s",
 		c.Params, show.Count(c.Levels, "level"), show.Bytes(c.KeyBytes), show.Bytes(c.UploadBytes),
 		show.Bytes(c.DownloadBytes), show.Bytes(c.NodeBytes))
 	if c.RunUS > 0 {
