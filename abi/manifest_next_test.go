@@ -22,7 +22,7 @@ func TestNewFieldNeedsItsLevel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if read.Next != "new" || read.Level() != 9 {
+	if read.Next != "new" || read.Level() != 10 {
 		t.Errorf("read %q, level %d", read.Next, read.Level())
 	}
 }

@@ -11,6 +11,6 @@ var newest = VersionNext //nolint:gochecknoglobals // tests of released versions
 
 func unreleased() []*rules {
 	r := rules6()
-	r.version, r.level, r.passes = VersionNext, 9, less(r.passes, []Pass{PassHoist})
+	r.version, r.level, r.passes = VersionNext, 10, less(r.passes, []Pass{PassHoist})
 	return []*rules{r}
 }

@@ -120,3 +120,13 @@ const (
 	// DecodedInputs allows sealed Brains whose decode reads one of their inputs.
 	DecodedInputs = 8
 )
+
+// Features of level 9.
+const (
+	// SummedProofs is version 3 of proofs.
+	SummedProofs = 9
+	// ErrorLimits allows manifests that limit the error of an output.
+	ErrorLimits = 9
+	// BackwardBounds allows the compiler that admits a Plan by the backward walk of its noise.
+	BackwardBounds = 9
+)

@@ -21,7 +21,7 @@ import (
 // command that does so, too. None of it is ever released.
 const (
 	// Level is one more than that of the program without the tag.
-	Level = 9
+	Level = 10
 	// remarkType is the type of the command; its body is a google.protobuf.StringValue.
 	remarkType raftlogv1.CommandType = 9000
 	// remarkField is the number of the field in the policy of SetPolicy.

@@ -37,7 +37,7 @@ func TestNextLevel(t *testing.T) {
 			t.Errorf("before the raise: %s, remark %q", got, x.s.View().Remark())
 		}
 	}
-	x.command("raise by=alice level=9")
+	x.command("raise by=alice level=10")
 	for text, set := range map[string]func(string) string{"a command": remark, "a field": policy} {
 		got := set(text)
 		x.restore()

@@ -11,7 +11,7 @@ import (
 // Level is the highest level of a cluster that this program knows. A level is a set of
 // commands, fields and records that all members know; programs from before there were levels
 // know level 0.
-const Level = 8
+const Level = 9
 
 // trial holds the extra state of a build that tests the next level; see level_next.go. It is empty
 // in other builds.

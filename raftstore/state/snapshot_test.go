@@ -346,6 +346,9 @@ func TestGoldenSnapshots(t *testing.T) {
 		{"testdata/formats/v11/state.bin", 11, goldenStateOf(t, studyScript()+"raise by=Alice level=8\n"), Counts{
 			Accounts: 6, Blobs: 29, Requests: 5, Nodes: 2,
 		}},
+		{"testdata/formats/v12/state.bin", 12, goldenStateOf(t, studyScript()+"raise by=Alice level=9\n"), Counts{
+			Accounts: 6, Blobs: 29, Requests: 5, Nodes: 2,
+		}},
 		{"testdata/formats/v11/kept.bin", 11, goldenStateOf(t, keptScript), Counts{
 			Accounts: 4, Blobs: 6, Brains: 1, Tasks: 1, Queued: 1, Requests: 18, Nodes: 1,
 		}},
