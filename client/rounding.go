@@ -21,7 +21,7 @@ import (
 // Renewal limits how many such scores a key opens: see renewal.go.
 
 // gridsLabel names the cached grids of a Plan. It needs a new version whenever their bounds change.
-const gridsLabel = "cerberus client grid cache v1"
+const gridsLabel = "cerberus client grid cache v2"
 
 // wideningFactor is the ratio of the successive steps that an honest score may need.
 const wideningFactor = 16

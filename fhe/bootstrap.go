@@ -68,14 +68,11 @@ func (c *planChecker) lift(s Step, a regState) error {
 
 // unboundedNoise returns the bound that holds for any ciphertext. No better one is known after a
 // bootstrap.
-func (c *Compiled) unboundedNoise() Noise {
-	n := Noise{Intervals: true}
+func (c *Compiled) unboundedNoise() *foundNoise {
+	found := &foundNoise{summary: Noise{Intervals: true}}
 	for _, out := range c.Plan.Outputs {
 		bound := c.Plan.largestSlot(out)
-		n.Outputs = append(n.Outputs, OutputNoise{
-			Name: out.Name, HonestBits: bound.precision(), ProvenBits: bound.precision(),
-			Proven: bound.float(),
-		})
+		found.outputs = append(found.outputs, outputBounds{name: out.Name, honest: bound, slot: bound})
 	}
-	return n
+	return found
 }

@@ -2,9 +2,7 @@ package fhe
 
 import (
 	"fmt"
-	"math"
 	"math/big"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -137,98 +135,11 @@ const (
 //
 // It returns [ErrPlan] if the constants or their values are not the Plan's in number or shape, a
 // register of Unit does not exist, or a [Curve] is malformed. The Plan must be valid.
-func (c *Compiled) Noise() (Noise, error) { return c.cachedNoise(false) }
-
-// Guarantee bounds the distance between a decrypted result and that of the recorded Program, for
-// inputs that [EvalWithin] and [Compiled.CheckLoss] accept. Unlike [Compiled.Noise], whose errors
-// it returns, it covers the worst case of every encoding, the loss of lossy passes, and an output
-// that wraps around the modulus. An output that is not declared has the bound 1.
-func (c *Compiled) Guarantee() (Noise, error) {
-	n, err := c.cachedNoise(!c.precise())
-	for i := range n.Outputs {
-		o, out, bound := &n.Outputs[i], c.Plan.Outputs[i], magOf(1, 0)
-		for _, declared := range c.Declared {
-			if declared.Name == o.Name {
-				bound = magOf(uint64(declared.Bound), 0)
-			}
-		}
-		fraction, exponent := math.Frexp(o.Proven) // exact, because it was a mag
-		proven := magOf(uint64(math.Ldexp(fraction, magBits)), exponent-magBits)
-		if c.Relaxed != nil {
-			loss := bound.shift(-c.LossBits)
-			proven, o.HonestBits = proven.add(loss), min(o.HonestBits, loss.precision())
-		}
-		// No coefficient exceeds the largest slot. If one can reach half of the modulus, then only the
-		// modulus bounds it, and a slot is a sum of 2 * Period coefficients.
-		modulus := magBig(productOf(c.Plan.Params.Moduli(out.Level)))
-		if !bound.add(proven).mul(out.Scale.mag()).less(modulus.shift(-1)) {
-			proven = proven.add(c.Plan.largestSlot(out))
-		}
-		o.Proven, o.ProvenBits = proven.float(), proven.precision()
-	}
-	return n, err
-}
-
-// largestSlot bounds the decryption of any ciphertext with the shape of an output.
-func (p *Plan) largestSlot(out PlanOutput) mag {
-	modulus := magBig(productOf(p.Params.Moduli(out.Level)))
-	return modulus.mul(out.Scale.inverse()).mul(magOf(uint64(out.Period+1), 0))
-}
-
-// foundNoise caches the results of both walks. units counts the registers in Unit and Curves.
-type foundNoise struct {
-	of            *Plan
-	units         int
-	noise, strict Noise
-}
-
-func (c *Compiled) cachedNoise(strict bool) (Noise, error) {
-	if f := c.found; f.of == c.Plan && f.of != nil && f.units == len(c.Unit)+len(c.Curves) &&
-		f.noise.FactorMax == c.FactorMax {
-		n := f.noise
-		if strict {
-			n = f.strict
-		}
-		n.Outputs = slices.Clone(n.Outputs)
-		return n, nil
-	}
-	return c.noise(nil, strict)
-}
-
-// noise keeps what it finds out of constants, if it gets a map.
-func (c *Compiled) noise(constants map[int]constantSlots, strict bool) (Noise, error) {
-	if c.Plan.Params.Bootstraps() || c.Plan.Params.Invariant() {
-		return c.unboundedNoise(), nil
-	}
-	w, err := newNoiseWalk(c, constants, strict)
+func (c *Compiled) Noise() (Noise, error) {
+	found, err := c.cachedWalk(false)
 	if err != nil {
 		return Noise{}, err
 	}
-	last := c.Plan.LastUses()
-	for i, s := range c.Plan.Steps {
-		if err := w.step(s); err != nil {
-			return Noise{}, fmt.Errorf("noise of step %d: %w", i, err)
-		}
-		for _, r := range []Reg{s.A, s.B} {
-			if r != NoReg && last[r] <= i {
-				w.regs[r] = noiseState{}
-			}
-		}
-	}
-	n := Noise{
-		FreshOnly: w.freshOnly, Intervals: len(c.Unit)+len(c.Curves) > 0, FactorMax: c.FactorMax,
-	}
-	for _, o := range c.Plan.Outputs {
-		r := w.regs[o.Reg]
-		honest, proven := r.variance.most(o.Length).sqrt(), r.proven.most(o.Length)
-		if w.strict { // an error in the padding can wrap around the modulus, too
-			proven = r.proven.most(len(r.proven))
-		}
-		proven = proven.add(r.fresh.sqrt().mul(magOf(tailCoeffs, 0)))
-		n.Outputs = append(n.Outputs, OutputNoise{
-			Name: o.Name, HonestBits: honest.precision(), ProvenBits: proven.precision(),
-			Proven: proven.float(),
-		})
-	}
-	return n, nil
+
+	return found.noise(), nil
 }

@@ -19,29 +19,27 @@ const factorBits = 30
 // If no bound suffices, none is set, and the check reports the shortfall. The errors are those of
 // [Compiled.Noise].
 func (c *Compiled) BoundFactors(outputs []abi.Output, toleranceBits int) (err error) {
-	c.FactorMax, c.found = 0, foundNoise{}
+	c.FactorMax, c.cache = 0, &noiseCache{walks: make(map[walkKey]*foundNoise)}
 	if toleranceBits == 0 || len(c.Factors) == 0 {
 		return nil
 	}
-	constants := make(map[int]constantSlots)
+	constants, passed := make(map[int]constantSlots), false
 	defer func() {
-		if err == nil && c.found.of != nil && !c.precise() { // saves a walk in every verification
-			c.found.strict, err = c.noise(constants, true)
+		if err == nil && passed { // saves transforming the constants again in every verification
+			_, err = c.cachedWalkWith(constants, true)
 		}
 	}()
 	enough := func(most int) (bool, error) {
 		c.FactorMax = most
-		noise, err := c.noise(constants, false)
+		found, err := c.cachedWalkWith(constants, false)
 		if err != nil {
 			return false, err
 		}
-		err = noise.Check(outputs, toleranceBits)
+		err = found.noise().Check(outputs, toleranceBits)
 		if err != nil && !errors.Is(err, ErrNoise) {
 			return false, err
 		}
-		if err == nil {
-			c.found = foundNoise{of: c.Plan, units: len(c.Unit) + len(c.Curves), noise: noise}
-		}
+		passed = passed || err == nil
 		return err == nil, nil
 	}
 	if ok, err := enough(0); ok || err != nil {

@@ -162,6 +162,9 @@ func (a mag) units(frac int) int64 {
 // of two.
 type profile []mag
 
+// uniform returns the profile with one magnitude in all slots.
+func uniform(a mag) profile { return profile{a} }
+
 func (p profile) at(i int) mag { return p[i&(len(p)-1)] }
 
 // combine returns f of both, slot by slot.
@@ -169,6 +172,15 @@ func combine(a, b profile, f func(a, b mag) mag) profile {
 	out := make(profile, max(len(a), len(b)))
 	for i := range out {
 		out[i] = f(a.at(i), b.at(i))
+	}
+	return out
+}
+
+// plusProduct returns p + a * b, slot by slot.
+func (p profile) plusProduct(a, b profile) profile {
+	out := make(profile, max(len(p), len(a), len(b)))
+	for i := range out {
+		out[i] = p.at(i).add(a.at(i).mul(b.at(i)))
 	}
 	return out
 }

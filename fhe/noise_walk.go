@@ -50,6 +50,9 @@ type noiseWalk struct {
 	secret, keyError mag
 	// short is N * 3.6: times a wire's bound it bounds every slot of the wire.
 	short mag
+	// link is that of the current step. mean follows the links in a strict walk through slots.
+	link link
+	mean *meanWalk
 }
 
 // constantSlots describes a constant slot by slot.
@@ -96,6 +99,9 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots, strict bool) (*n
 	w.keyError = w.n.mul(w.errorVar).sqrt().mul(magOf(tailSlots, 0))
 	w.turns()
 	w.inputs()
+	if w.strict {
+		w.mean = newMeanWalk(w)
+	}
 	return w, nil
 }
 
@@ -201,9 +207,11 @@ func onePeriod[S ~[]E, E comparable](slots S) S {
 // step sets the register that a step makes.
 func (w *noiseWalk) step(s Step) error {
 	a := w.regs[s.A]
+	w.link = copyLink()
 	var err error
 	switch s.Op {
 	case StepAdd, StepSub:
+		w.link.b = w.link.a
 		a = sumNoise(s, a, w.regs[s.B])
 	case StepAddConst, StepMulConst:
 		a, err = w.constant(s, a)
@@ -212,18 +220,19 @@ func (w *noiseWalk) step(s Step) error {
 	case StepNeg:
 		a.value = a.value.each(interval.negated)
 	case StepTensor:
+		w.link.a, w.link.b = factorGain(w.regs[s.B]), factorGain(a)
 		a = tensor(a, w.regs[s.B], s.A == s.B)
 	case StepRescale:
 		a = w.rescale(s, a)
 	case StepRelin:
 		a = w.modDown(s, w.keyErrors(s, a))
 	case StepRotate:
-		a = w.modDown(s, w.keyErrors(s, a)).turned(w.turn[s.Galois])
+		a = w.rotated(s, w.modDown(s, w.keyErrors(s, a)))
 	case StepRotateExtended:
 		if a.extended {
 			a = w.modDown(s, a) // of component 1
 		}
-		a = w.keyErrors(s, a).turned(w.turn[s.Galois])
+		a = w.rotated(s, w.keyErrors(s, a))
 	case StepModDown:
 		a = w.modDown(s, a)
 	default: // no other kind changes values or errors
@@ -240,6 +249,9 @@ func (w *noiseWalk) step(s Step) error {
 		a.extended = false
 	}
 	w.set(s.Out, a)
+	if w.mean != nil {
+		w.mean.step(s, w.link)
+	}
 	return err
 }
 
@@ -270,7 +282,9 @@ func (w *noiseWalk) mulInt(s Step, a noiseState) noiseState {
 	if !a.scale.Near(s.Scale, planScaleBits) {
 		// The scale grows by a factor of which Int is the nearest integer.
 		off := a.scale.mag().mul(s.Scale.inverse()).shift(-1)
-		a.proven = combine(a.value.sizes(), a.proven, func(v, p mag) mag {
+		value := a.value.sizes()
+		w.link.a, w.link.fixed = uniform(magOf(1, 0).add(off)), value.each(off.mul)
+		a.proven = combine(value, a.proven, func(v, p mag) mag {
 			if w.strict {
 				v = v.add(p)
 			}
@@ -278,6 +292,7 @@ func (w *noiseWalk) mulInt(s Step, a noiseState) noiseState {
 		})
 		return a
 	}
+	w.link.a = uniform(by)
 	a.value = a.value.each(func(v interval) interval { return v.scaled(by) })
 	if s.Int < 0 {
 		a.value = a.value.each(interval.negated)
@@ -323,7 +338,13 @@ func (w *noiseWalk) rounding(a noiseState, bound mag, unit mag, degree int) nois
 	if degree == 2 {
 		secrets = secrets.add(w.secret.square())
 	}
-	return a.plus(push.mul(secrets).mul(unit), w.rounded(degree).mul(unit.square()))
+	return w.withRoom(a, push.mul(secrets).mul(unit), w.rounded(degree).mul(unit.square()))
+}
+
+// withRoom adds the error of a wire, which a node may push into any one slot.
+func (w *noiseWalk) withRoom(a noiseState, room, variance mag) noiseState {
+	w.link.room = w.link.room.add(room)
+	return a.plus(room, variance)
 }
 
 // plus adds an error to all slots or coefficients.
@@ -340,8 +361,10 @@ func (w *noiseWalk) rescale(s Step, a noiseState) noiseState {
 	return w.rounding(a, share, s.Scale.inverse(), a.degree)
 }
 
-// turned returns the state after a rotation to the left.
-func (a noiseState) turned(by int) noiseState {
+// rotated returns the state after a step's rotation to the left.
+func (w *noiseWalk) rotated(s Step, a noiseState) noiseState {
+	by := w.turn[s.Galois]
+	w.link.turn = by
 	a.value, a.proven, a.variance = a.value.turned(by), a.proven.turned(by), a.variance.turned(by)
 	return a
 }
@@ -354,7 +377,7 @@ func (w *noiseWalk) keyErrors(s Step, a noiseState) noiseState {
 		share := magBig(w.params.WireBound(WireDigit, s.Level, d)).mul(inverse)
 		push = push.add(w.short.mul(share).mul(w.keyError))
 	}
-	return a.plus(push.mul(unit), w.switched(s.Level).mul(unit.square()))
+	return w.withRoom(a, push.mul(unit), w.switched(s.Level).mul(unit.square()))
 }
 
 // modDown adds the rounding of a division by P.
@@ -379,11 +402,12 @@ func (w *noiseWalk) constant(s Step, a noiseState) (noiseState, error) {
 		}
 		variance := magRatio(1, 12).mul(magOf(uint64(c.coeffs), 0)).mul(unit.square())
 		if s.Op == StepAddConst {
+			w.link.fixed = c.errors
 			a.value = a.value.with(c.slots, interval.plus)
 			a.proven = combine(a.proven, c.errors, mag.add)
 			return a.plus(mag{}, variance), nil
 		}
-		return a.timesSlots(c, variance), nil
+		return w.timesSlots(a, c, variance), nil
 	}
 	l, err := w.compiled.lift(s.Const)
 	if err != nil {
@@ -458,11 +482,11 @@ func (w *noiseWalk) rootsOf(order int) (*roots, error) {
 }
 
 // timesSlots multiplies by a constant, slot by slot: (x + e)(c + d) = x c + e (c + d) + x d.
-func (a noiseState) timesSlots(c constantSlots, variance mag) noiseState {
+func (w *noiseWalk) timesSlots(a noiseState, c constantSlots, variance mag) noiseState {
 	out, value := a, a.value.sizes()
+	w.link.a, w.link.fixed = c.sizes, combine(value, c.errors, mag.mul)
 	out.value = a.value.with(c.slots, interval.times)
-	out.proven = combine(a.proven, c.sizes, mag.mul)
-	out.proven = combine(out.proven, combine(value, c.errors, mag.mul), mag.add)
+	out.proven = combine(combine(a.proven, c.sizes, mag.mul), w.link.fixed, mag.add)
 	out.variance = combine(a.variance, c.sizes, func(v, k mag) mag { return v.mul(k.square()) })
 	out.variance = combine(out.variance, value, func(p, v mag) mag {
 		return p.add(v.square().mul(variance))

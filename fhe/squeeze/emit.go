@@ -110,7 +110,7 @@ func (e *emitter) compiled(enc fhe.ConstantEncoder) (*fhe.Compiled, error) {
 	}
 	c := &fhe.Compiled{
 		Plan: e.plan, Encoded: encoded, Unit: e.unit, Factors: e.factors, Curves: e.curves,
-		Relaxed: e.relaxed,
+		Relaxed: e.relaxed, Places: e.low.places,
 	}
 	if e.low.precise {
 		c.Values = make([][]int64, len(e.from)) // not nil even without constants

@@ -82,15 +82,15 @@ func TestGuaranteeCoversWrapping(t *testing.T) {
 	}
 }
 
-// The guarantee of a shipped Brain has as many bits as the bound that admits it.
+// The guarantee of a shipped Brain gains on the bound that admits it, if its scores are means.
 func TestGuaranteeOfShippedBrains(t *testing.T) {
-	for _, name := range []string{"digits", "medical", "sentiment"} {
+	for name, gain := range map[string]int{"digits": 1, "medical": 4, "sentiment": 0} {
 		for _, b := range shippedBrain(t, squeeze.Version4, name) {
 			c := sure(squeeze.CompileWith(b.program, b.model, encode.New(), b.options))
 			got, want := sure(c.Guarantee()).Outputs[0], sure(c.Noise()).Outputs[0]
 			t.Logf("%s: %+v, admitted with %+v", name, got, want)
-			if got.Proven < want.Proven || got.ProvenBits != want.ProvenBits {
-				t.Errorf("%s: the guarantee differs", name)
+			if got.ProvenBits < want.ProvenBits+gain {
+				t.Errorf("%s: the guarantee gains less than %d bits", name, gain)
 			}
 		}
 	}

@@ -101,11 +101,18 @@ func (t *trial) judge(sealed bool) error {
 		return err
 	}
 
+	tolerance, err := compiled.Tolerance()
+	if err != nil {
+		return err
+	}
+
 	t.toleranceBits = toleranceBitsMax
 	for _, o := range t.Outputs {
 		noise := noiseOf(guarantee, o.Name)
 		t.encryption = append(t.encryption, stated.RoundingGrowth*noise.Proven*o.Unit)
-		t.toleranceBits = min(t.toleranceBits, noise.ProvenBits+bits.Len(uint(o.Bound))-1)
+
+		proven := noiseOf(tolerance, o.Name).ProvenBits
+		t.toleranceBits = min(t.toleranceBits, proven+bits.Len(uint(o.Bound))-1)
 	}
 	return nil
 }

@@ -141,14 +141,14 @@ func mostPromising(failures []paramsFailure) paramsFailure {
 	return best
 }
 
-// checkGuarantee checks the bound that a verified proof states, which covers more than the one
-// that registration checks. The loss that a manifest allows comes on top of its tolerance.
+// checkGuarantee checks the bound that a verified proof states together with the one that
+// registration checks. The loss that a manifest allows comes on top of its tolerance.
 func checkGuarantee(c *fhe.Compiled, m *abi.Manifest, args abi.Args) error {
 	if m.NeedsRerun() || m.IsSealed() || c.Relaxed != nil {
 		return nil
 	}
 
-	noise, err := c.Guarantee()
+	noise, err := c.Tolerance()
 	if err != nil {
 		return err
 	}

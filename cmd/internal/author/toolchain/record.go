@@ -202,7 +202,7 @@ func checkTolerance(r recorded, compiled *fhe.Compiled, b *brainsrc.Brain, choos
 	m := b.Manifest
 	err := checkPrecision(compiled, m, r.args)
 	if choosing {
-		// The guarantee is the weaker promise, so its error names a tolerance that passes both.
+		// This error names a tolerance that passes both checks.
 		err = cmp.Or(checkGuarantee(compiled, m, r.args), err)
 	}
 
