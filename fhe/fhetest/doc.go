@@ -12,6 +12,8 @@
 // division by P by the choice of key, whose first part passes through unchanged when the input's
 // digits are 1, 0, 0, and so on.
 //
+// [Cheating] plays a node that uses all the room that a proof leaves, for tests of stated errors.
+//
 // # Caveats
 //
 // Passing shows that an engine computes the same results as the reference. The tests of package

@@ -168,12 +168,7 @@ func awkwardRequest(rng *rand.Rand, kind int, of frozenCase, c *fhe.Compiled) (
 	if want, err = fhe.EvalWithin(of.program, of.model, inputs, outputs, c.FactorMax); err == nil {
 		err = c.CheckLoss(of.model, inputs, want, outputs, c.LossBits)
 	}
-	for _, vectors := range []map[string][]float64{inputs, want} {
-		for name, v := range vectors {
-			vectors[name] = squeeze.Interleave(slices.Repeat([][]float64{v}, places), places)
-		}
-	}
-	return inputs, want, err
+	return fillPlaces(inputs, places), fillPlaces(want, places), err
 }
 
 // TestGuaranteeHolds compares the bound that clients state with encrypted runs.
