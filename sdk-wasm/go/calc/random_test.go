@@ -167,7 +167,7 @@ func TestRandomFormulasStayWithinTheirError(t *testing.T) {
 				if !(off <= stated+1e-13*(1+math.Abs(want))) {
 					t.Fatalf("formula %d gives %v ± %v for %v and %v, want %v", seed, got, stated, a, b, want)
 				}
-				if i%4 < 2 && stated > 1e-6 {
+				if i%4 < 2 && stated > 1e-9 {
 					closest = max(closest, off/stated)
 				}
 			}

@@ -21,8 +21,13 @@ type chain struct {
 	curved, bent bool
 }
 
-// An enclosure encloses a function's values on an interval.
-type enclosure = func(interval.Interval) interval.Interval
+// A curve is a function of one number, as the operations that lead from its base to its result.
+type curve struct {
+	base  *formula.Node
+	links []*formula.Node
+	// trends has the constants, and the latest results of the other nodes, by their IDs.
+	trends []formula.Trend
+}
 
 func findChains(f *formula.Formula) []chain {
 	chains := make([]chain, len(f.Nodes))
@@ -74,48 +79,85 @@ func (l *lowering) isCurve(n *formula.Node) bool {
 }
 
 // curve returns a node as a function of its chain's base.
-func (l *lowering) curve(n *formula.Node) enclosure {
-	base := l.chains[n.ID].base
-	isLeaf := func(m *formula.Node) bool { return m == base || m.IsScalarConstant() }
+func (l *lowering) curve(n *formula.Node) curve {
+	c := curve{base: l.chains[n.ID].base, trends: make([]formula.Trend, n.ID+1)}
+	isLeaf := func(m *formula.Node) bool { return m == c.base || m.IsScalarConstant() }
 
-	var links []*formula.Node
-	values := make([]interval.Interval, n.ID+1)
 	for _, m := range n.Formula.Reach([]*formula.Node{n}, isLeaf) {
 		if isLeaf(m) {
-			values[m.ID] = l.ranges.At(m, 0)
+			c.trends[m.ID].Value = l.ranges.At(m, 0)
 		} else {
-			links = append(links, m)
+			c.links = append(c.links, m)
 		}
+	}
+	return c
+}
+
+// absolute returns the curve of the absolute value.
+func absolute() curve {
+	base := new(formula.Node)
+	link := &formula.Node{ID: 1, Op: formula.Abs, Operands: []*formula.Node{base}}
+	return curve{base, []*formula.Node{link}, make([]formula.Trend, 2)}
+}
+
+// enclose encloses the curve's values on an interval.
+func (c curve) enclose(argument interval.Interval) interval.Interval {
+	c.trends[c.base.ID].Value = argument
+	for _, m := range c.links {
+		left, right := c.operands(m)
+		c.trends[m.ID].Value = m.Apply(left.Value, right.Value, cellSteps)
+	}
+	return c.trends[len(c.trends)-1].Value
+}
+
+// trend returns the curve's trend for that of its argument.
+func (c curve) trend(argument formula.Trend) formula.Trend {
+	c.trends[c.base.ID] = argument
+	for _, m := range c.links {
+		left, right := c.operands(m)
+		c.trends[m.ID] = m.Slope(*left, *right, cellSteps)
+	}
+	return c.trends[len(c.trends)-1]
+}
+
+func (c curve) operands(link *formula.Node) (left, right *formula.Trend) {
+	return &c.trends[link.Operands[0].ID], &c.trends[link.Operands[len(link.Operands)-1].ID]
+}
+
+// target returns the curve on a domain, as a function of a register with that scale.
+func (c curve) target(domain interval.Interval, scale Scale, drift float64) series.Target {
+	// Scaling rounds, and a steep function would magnify a last bit that is missing at an end.
+	rounding := 0x1p-50 * (math.Abs(scale.Offset) + math.Abs(scale.Factor))
+	argument := func(t interval.Interval) interval.Interval {
+		return scale.Value(t).Widen(rounding).Clamp(domain)
 	}
 
-	return func(argument interval.Interval) interval.Interval {
-		values[base.ID] = argument
-		for _, m := range links {
-			left, right := m.Operands[0], m.Operands[len(m.Operands)-1]
-			values[m.ID] = m.Apply(values[left.ID], values[right.ID], cellSteps)
-		}
-		return values[n.ID]
+	target := series.Target{
+		Domain:  scale.Register(domain),
+		Drift:   drift,
+		Enclose: func(t interval.Interval) interval.Interval { return c.enclose(argument(t)) },
 	}
+	if slices.ContainsFunc(c.links, func(m *formula.Node) bool { return m.Op == formula.Map }) {
+		return target
+	}
+
+	target.Slope = func(t interval.Interval) (interval.Interval, float64) {
+		line := formula.Trend{Value: argument(t), Slope: interval.Point(scale.Factor), Rounding: rounding}
+		trend := c.trend(line)
+		return trend.Slope, trend.Rounding
+	}
+	return target
 }
 
 // series emits a series for a function of some forms.
-func (l *lowering) series(forms []form, function enclosure) []form {
+func (l *lowering) series(forms []form, function curve) []form {
 	domain := forms[0].exact
 	for _, f := range forms {
 		domain = domain.Hull(f.exact)
 	}
 
 	argument, scale, drift := l.argument(forms)
-
-	// Scaling rounds, and a steep function would magnify a last bit that is missing at an end.
-	rounding := 0x1p-50 * (math.Abs(scale.Offset) + math.Abs(scale.Factor))
-	target := series.Target{
-		Domain: scale.Register(domain),
-		Drift:  drift.total(),
-		Enclose: func(t interval.Interval) interval.Interval {
-			return function(scale.Value(t).Widen(rounding).Clamp(domain))
-		},
-	}
+	target := function.target(domain, scale, drift.total())
 
 	degree := DegreeMin
 	if index := len(l.Series); index < len(l.choices.Degrees) {
@@ -145,7 +187,7 @@ func (l *lowering) argument(forms []form) (*register, Scale, deviation) {
 	}
 
 	if !fitsSeries(forms, reach) {
-		scale := scaleFor(reach, 1, true)
+		scale := scaleFor(reach, 1, true).withRoomFor(1, forms...)
 		forms = l.storePrecisely(forms, slices.Repeat([]Scale{scale}, len(forms)), 1)
 	}
 

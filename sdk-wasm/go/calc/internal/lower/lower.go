@@ -206,7 +206,7 @@ func (l *lowering) arithmetic(n *formula.Node) []form {
 
 // extreme lowers Max and Min, which are the mean plus or minus half of the distance.
 func (l *lowering) extreme(left, right []form, op formula.Op) []form {
-	distance := l.series(zip(left, right, form.sub), interval.Interval.Abs)
+	distance := l.series(zip(left, right, form.sub), absolute())
 	combine := form.add
 	if op == formula.Min {
 		combine = form.sub
@@ -307,7 +307,7 @@ func outputScales(forms []form) []Scale {
 	scales := make([]Scale, len(forms))
 	var factor float64
 	for i, f := range forms {
-		scales[i] = scaleFor(f.reach(), outputBoundMax, true)
+		scales[i] = scaleFor(f.reach(), outputBoundMax, true).withRoomFor(outputBoundMax, f)
 		factor = max(factor, scales[i].Factor)
 	}
 

@@ -44,7 +44,7 @@ func (l *lowering) factor(forms []form) []form {
 
 	scales := make([]Scale, len(forms))
 	for i, f := range forms {
-		scales[i] = scaleFor(f.reach(), l.gain(), false)
+		scales[i] = scaleFor(f.reach(), l.gain(), false).withRoomFor(l.gain(), f)
 	}
 	return l.store(forms, scales)
 }

@@ -22,8 +22,9 @@ const (
 	outputBoundMax = 16
 	// boostGain is the size at which [Choices.Boost] computes a sum.
 	boostGain = 256
-	// room keeps a register within its bound although its constants are rounded.
-	room = 1 + 0x1p-16
+	// room keeps a register within its bound although its constants are rounded. It is small because
+	// a series is fitted to a function that is constant there, and so has a corner near each end.
+	room = 1 + 0x1p-26
 )
 
 // scaleFor returns a scale that fills a register up to gain. Unless centred is set, it avoids an
@@ -36,6 +37,19 @@ func scaleFor(values interval.Interval, gain float64, centred bool) Scale {
 		return Scale{values.Middle(), values.Radius() * room / gain}
 	}
 	return Scale{0, values.Magnitude() * room / gain}
+}
+
+// withRoomFor widens a scale that fills a register up to gain, if some forms have so many constants
+// that their rounding needs more than the usual room.
+func (s Scale) withRoomFor(gain float64, forms ...form) Scale {
+	needed := room
+	for _, f := range forms {
+		// With [Choices.Boost], they are stored twice.
+		needed = max(needed, 1+2*roundingOf(f)/gain)
+	}
+
+	s.Factor *= needed / room
+	return s
 }
 
 // emit appends a step, and returns its index.

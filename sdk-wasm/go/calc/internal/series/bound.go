@@ -13,9 +13,11 @@ const (
 	halvingsMax = 16
 	cellsMax    = 1 << 17
 	// A cell is not halved if its bound is within tightEnough times an error that really occurs, plus
-	// negligible times the function's range.
-	tightEnough = 1.03
-	negligible  = 0x1p-16
+	// negligible times the function's range. Where the slope is known, each halving gains two bits
+	// instead of one, so negligibleBySlope can be reached with as few cells.
+	tightEnough       = 1.03
+	negligible        = 0x1p-16
+	negligibleBySlope = 0x1p-24
 	// evaluationError bounds the rounding in [Series.At], as a part of the series' size.
 	evaluationError = 0x1p-38
 )
@@ -24,6 +26,9 @@ const (
 type Target struct {
 	// Enclose encloses the function's values on a part of Domain.
 	Enclose func(interval.Interval) interval.Interval
+	// Slope encloses the difference quotients there of a function that is within rounding of that
+	// one. It may be nil, and its results need not be finite.
+	Slope func(interval.Interval) (slope interval.Interval, rounding float64)
 	// Domain holds the exact argument, and lies within [-1, 1].
 	Domain interval.Interval
 	// Drift bounds the distance between the exact argument and the one that the series gets.
@@ -50,6 +55,7 @@ type Bound struct {
 // halves those whose bound is much larger than any error that is known to occur.
 func (s Series) Bound(target Target) Bound {
 	b := &bounder{series: s, target: target, curvature: s.curvature()}
+	b.evaluation = evaluationError * s.size()
 	b.Range = interval.Point(target.At(0))
 
 	ends := make([]node, firstCells+1)
@@ -57,17 +63,17 @@ func (s Series) Bound(target Target) Bound {
 		ends[i] = b.visit(-1 + 2*float64(i)/firstCells)
 	}
 
-	b.slack = negligible * 2 * b.Range.Radius()
+	b.span = 2 * b.Range.Radius()
 	for i := range firstCells {
 		b.cover(ends[i], ends[i+1], halvingsMax)
 	}
 
-	b.Error += evaluationError * s.size()
+	b.Error += b.evaluation
 	return b.Bound
 }
 
-// A node is an argument and the series' value there.
-type node struct{ t, value float64 }
+// A node is an argument, the series' value there, and a bound on its error.
+type node struct{ t, value, distance float64 }
 
 type bounder struct {
 	Bound
@@ -75,9 +81,11 @@ type bounder struct {
 	series    Series
 	target    Target
 	curvature float64
-	// occurs is the largest error at a node, and slack what a cell's bound may exceed it by.
-	occurs, slack float64
-	halved        int
+	// evaluation bounds the rounding of a value of the series.
+	evaluation float64
+	// occurs is the largest error at a node, and span the width of the function's range.
+	occurs, span float64
+	halved       int
 }
 
 // exact encloses the function at all exact arguments that can drift into a cell.
@@ -95,7 +103,7 @@ func (b *bounder) visit(t float64) node {
 	b.Range = b.Range.Hull(exact)
 	b.occurs = max(b.occurs, distance)
 	b.FitError = max(b.FitError, math.Abs(exact.Middle()-value))
-	return node{t, value}
+	return node{t, value, distance}
 }
 
 func (b *bounder) cover(left, right node, halvings int) {
@@ -107,7 +115,15 @@ func (b *bounder) cover(left, right node, halvings int) {
 	exact := b.exact(left.t, right.t)
 	distance := exact.Distance(chord.Widen(sag))
 
-	loose := distance > tightEnough*b.occurs+b.slack
+	slack := negligible * b.span
+	if bound, rounding := b.bySlope(left, right); bound <= math.MaxFloat64 {
+		distance = min(distance, bound)
+
+		// No halving removes the rounding.
+		slack = min(slack, negligibleBySlope*b.span+4*rounding)
+	}
+
+	loose := distance > tightEnough*b.occurs+slack
 	if loose && halvings > 0 && b.halved < cellsMax {
 		b.halved++
 		middle := b.visit(left.t + width/2)
@@ -118,4 +134,29 @@ func (b *bounder) cover(left, right node, halvings int) {
 
 	b.Range = b.Range.Hull(exact)
 	b.Error = max(b.Error, distance)
+}
+
+// bySlope bounds the error in a cell by that at its ends, and by how far the slopes of function and
+// series can differ. Unlike the distance of their ranges, that shrinks with the square of the
+// width. It also returns the function's rounding. The bound is not finite if the slope is unknown.
+func (b *bounder) bySlope(left, right node) (bound, rounding float64) {
+	if b.target.Slope == nil {
+		return math.Inf(1), 0
+	}
+
+	cell := interval.Interval{Low: left.t, High: right.t}.Widen(b.target.Drift)
+	slope, rounding := b.target.Slope(cell.Clamp(b.target.Domain))
+	if !b.target.Domain.Contains(cell) { // The function is constant beyond its domain.
+		slope = slope.Hull(interval.Point(0))
+	}
+
+	width := right.t - left.t
+	chord := interval.Point((right.value - left.value) / width)
+	steepest := slope.Distance(chord.Widen(b.curvature * width / 2))
+
+	// For each drift, the error stays below two lines that rise that steeply from the ends.
+	bound = (left.distance + right.distance + steepest*width) / 2
+
+	// The function rounds once at an end, and once within the cell. The chord has rounded ends too.
+	return bound + 2*rounding + evaluationError*b.evaluation, rounding
 }
