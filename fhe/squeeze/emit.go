@@ -17,6 +17,9 @@ const adjustMin = 1 << 24
 
 // emitter writes the steps of a Plan.
 type emitter struct {
+	// undigested is [Options.Undigested].
+	undigested bool
+
 	prog    *fhe.Program
 	low     *lowered
 	lev     *levels
@@ -448,6 +451,10 @@ func (e *emitter) encodeOne(enc fhe.ConstantEncoder, i int) (fhe.Poly, error) {
 	if limbs, _ := c.Shape(e.prog.Params); len(p.Limbs) != limbs {
 		return p, fmt.Errorf("%w: the encoder returned %d limbs for level %d", fhe.ErrOperand,
 			len(p.Limbs), c.Level)
+	}
+	if e.undigested {
+		c.Encoded = c.Values
+		return p, nil
 	}
 	c.Encoded, err = c.EncodedDigest(e.prog.Params, p)
 	return p, err

@@ -40,6 +40,9 @@ type Options struct {
 	// ConstantBytesMax, if not 0, is the memory that this machine has for the encoded constants,
 	// less than [EncodedBytesMax]. It, too, decides only whether a Program is refused.
 	ConstantBytesMax int64
+	// Undigested omits the digests of encoded constants, which take most of the time for a short
+	// Program. The result has the same bounds, but like a [Preview] it is not the Plan that runs.
+	Undigested bool
 }
 
 // OptionsFor returns the options that a manifest declares for a Program with these public
@@ -120,6 +123,7 @@ func CompileWith(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder, op
 			ErrMemory, need>>20, opts.ConstantBytesMax>>20)
 	}
 	squeezer := firstMaker(e.plan, prog, model, opts)
+	e.undigested = opts.Undigested
 	c, err := e.compiled(enc)
 	if err != nil {
 		return nil, fmt.Errorf("compile Program: %w", err)
