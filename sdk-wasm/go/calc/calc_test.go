@@ -282,7 +282,8 @@ func TestFitReachesBernsteinsBound(t *testing.T) {
 	target := series.Target{Enclose: interval.Interval.Abs, Domain: domain}
 	for _, degree := range []int{14, 30, 62} {
 		best := 0.28017 / float64(degree)
-		bound := series.Fit(target.At, degree).Bound(target).Error
+		fitted, _ := series.Fit(target.At, degree)
+		bound := fitted.Bound(target).Error
 		if bound < 0.99*best || bound > 1.2*best {
 			t.Errorf("degree %d: the bound is %v, and the least possible error %v", degree, bound, best)
 		}

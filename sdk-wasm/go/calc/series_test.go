@@ -1,6 +1,6 @@
 //go:build !wasip1
 
-package calc
+package calc_test
 
 import (
 	"math"
@@ -8,19 +8,20 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/internal/formulatest"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/guest"
 )
 
 // planCurve plans a function of one number, and returns a function that fails the test if the
 // answer for a number is further from an exact one than its stated error.
 func planCurve(
-	t *testing.T, low, high float64, degree string, curve func(x Value) Value,
+	t *testing.T, low, high float64, degree string, curve func(x calc.Value) calc.Value,
 ) (check func(x, exact float64) (stated float64)) {
 	t.Helper()
 
-	p, err := plan(func(b *Brain) {
-		describe(b)
-		b.Answer("y", curve(Encrypt(b.Number("x", low, high, ""))).Decrypt(1), "")
+	p, err := calc.Plan(func(b *calc.Brain) {
+		b.Answer("y", curve(calc.Encrypt(b.Number("x", low, high, ""))).Decrypt(1), "")
 	}, guest.Entries{"degrees": degree})
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +30,7 @@ func planCurve(
 	return func(x, exact float64) float64 {
 		t.Helper()
 
-		answer, errs, err := p.ask(t, Request{"x": x}, 0)
+		answer, errs, err := p.Ask(t, calc.Request{"x": x}, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +44,7 @@ func planCurve(
 }
 
 func TestSmoothSeriesHaveSevenDigits(t *testing.T) {
-	check := planCurve(t, 1, 5, "23", func(x Value) Value { return x.Pow(-1) })
+	check := planCurve(t, 1, 5, "23", func(x calc.Value) calc.Value { return x.Pow(-1) })
 
 	for x := 1.0; x <= 5; x += 1.0 / 64 {
 		if stated := check(x, 1/x); stated > 1e-7 {
@@ -58,21 +59,21 @@ func TestRandomSpikesStayWithinTheirError(t *testing.T) {
 	const steepness = 1e6
 
 	random := rand.New(rand.NewPCG(1, 3))
-	for _, op := range operations() {
+	for _, op := range formulatest.Operations() {
 		for operand := range 2 {
 			at, c := random.Float64(), 1+random.Float64()
 			height := []float64{0.5, -0.5}[random.IntN(2)]
 
-			check := planCurve(t, 0, 1, "15 15 15", func(x Value) Value {
+			check := planCurve(t, 0, 1, "15 15 15", func(x calc.Value) calc.Value {
 				spike := x.Sub(at).Mul(steepness).Square().Neg().Exp().Mul(height)
-				operands := []Value{x.Div(8).Add(0.6), x.Div(16).Add(0.8)}
+				operands := []calc.Value{x.Div(8).Add(0.6), x.Div(16).Add(0.8)}
 				operands[operand] = operands[operand].Add(spike)
-				return op.traced(operands[0], operands[1], c)
+				return op.Traced(operands[0], operands[1], c)
 			})
 
 			operands := []float64{at/8 + 0.6, at/16 + 0.8}
 			operands[operand] += height
-			check(at, op.plain(operands[0], operands[1], c))
+			check(at, op.Plain(operands[0], operands[1], c))
 		}
 	}
 }
@@ -83,7 +84,9 @@ func TestSeriesCoverTheStepsOfFloats(t *testing.T) {
 	exact := func(x float64) float64 { return math.Log(1 - 1/(1+math.Exp(-x))) }
 
 	for _, degree := range []string{"31", "47", "63"} {
-		check := planCurve(t, 0, 30, degree, func(x Value) Value { return not(x.Sigmoid()).Log() })
+		check := planCurve(t, 0, 30, degree, func(x calc.Value) calc.Value {
+			return x.Sigmoid().Neg().Add(1).Log()
+		})
 
 		// The error is largest on either side of a step.
 		for high := 30.0; high > 29.5; {
@@ -113,9 +116,8 @@ func TestLongSumsKeepTheirRegistersBounds(t *testing.T) {
 	const length = 4096
 
 	for _, boost := range []string{"0", "1"} {
-		p, err := plan(func(b *Brain) {
-			describe(b)
-			mean := Encrypt(b.Array("x", length, -1, 1, "")).Mean()
+		p, err := calc.Plan(func(b *calc.Brain) {
+			mean := calc.Encrypt(b.Array("x", length, -1, 1, "")).Mean()
 			b.Answer("y", mean.Exp().Decrypt(1), "")
 		}, guest.Entries{"gain": "64", "boost": boost})
 		if err != nil {
@@ -124,7 +126,7 @@ func TestLongSumsKeepTheirRegistersBounds(t *testing.T) {
 
 		// The host fails the test if the argument of the series is beyond 1.
 		for _, end := range []float64{-1, 1} {
-			answer, errs, err := p.ask(t, Request{"x": slices.Repeat([]float64{end}, length)}, 0)
+			answer, errs, err := p.Ask(t, calc.Request{"x": slices.Repeat([]float64{end}, length)}, 0)
 			if err != nil || !(math.Abs(answer.Numbers["y"]-math.Exp(end)) <= errs.Numbers["y"]) {
 				t.Errorf("%v gives %v ± %v: %v", end, answer, errs, err)
 			}

@@ -165,7 +165,7 @@ func (l *lowering) series(forms []form, function curve) []form {
 	}
 	l.Series = append(l.Series, l.node.Site)
 
-	fitted := series.Fit(target.At, degree)
+	fitted, _ := series.Fit(target.At, degree)
 	bound := fitted.Bound(target)
 	if !bound.Range.Widen(bound.Error).Finite() {
 		l.fail("all elements share one series, and the function is not finite in all of their common " +
@@ -174,7 +174,7 @@ func (l *lowering) series(forms []form, function curve) []form {
 
 	// What the fit does not explain is the fault of the series before it.
 	errors := make(deviation, len(l.Series)+1)
-	errors[len(l.Series)] = min(bound.FitError, bound.Error)
+	errors[len(l.Series)] = min(target.OwnError(degree), bound.Error)
 	errors = errors.plus((bound.Error-errors.total())/drift.total(), drift)
 	return l.emitSeries(argument, fitted, bound.Range, errors)
 }

@@ -40,6 +40,14 @@ func (target Target) At(t float64) float64 {
 	return target.Enclose(interval.Point(t).Clamp(target.Domain)).Middle()
 }
 
+// OwnError estimates the error that a series of some degree would have without any drift. Drift
+// leaves room around the domain, and no higher degree removes the corners at its ends.
+func (target Target) OwnError(degree int) float64 {
+	middle, radius := target.Domain.Middle(), target.Domain.Radius()
+	_, own := Fit(func(t float64) float64 { return target.At(middle + radius*t) }, degree)
+	return own
+}
+
 // A Bound describes how well a series stands for a [Target].
 type Bound struct {
 	// Range encloses the function's values.
@@ -47,8 +55,6 @@ type Bound struct {
 	// Error bounds the distance between the function at the exact argument and the series at the
 	// drifted one. It is not finite if the function is not.
 	Error float64
-	// FitError estimates the part of Error that would remain without any drift.
-	FitError float64
 }
 
 // Bound bounds the error of the series by interval arithmetic. It covers [-1, 1] with cells, and
@@ -102,7 +108,6 @@ func (b *bounder) visit(t float64) node {
 
 	b.Range = b.Range.Hull(exact)
 	b.occurs = max(b.occurs, distance)
-	b.FitError = max(b.FitError, math.Abs(exact.Middle()-value))
 	return node{t, value, distance}
 }
 

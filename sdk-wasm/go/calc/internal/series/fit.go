@@ -20,8 +20,9 @@ type samples struct{ points, values []float64 }
 // Fit returns a series whose largest distance from f is nearly the least possible. For a function
 // with a corner, that is about half the error of the truncated Chebyshev expansion.
 //
-// Nothing relies on the quality of the fit: [Series.Bound] establishes its error.
-func Fit(f func(float64) float64, degree int) Series {
+// Nothing relies on the quality of the fit, whose error is only sampled here: [Series.Bound]
+// establishes it.
+func Fit(f func(float64) float64, degree int) (best Series, bestError float64) {
 	var s samples
 	count := pointsPerDegree * (degree + 1)
 	for j := range count {
@@ -30,7 +31,7 @@ func Fit(f func(float64) float64, degree int) Series {
 		s.values = append(s.values, f(t))
 	}
 
-	best := s.expansion(degree)
+	best = s.expansion(degree)
 	residuals, bestError := s.residuals(best)
 	for range exchangesMax {
 		reference := alternation(residuals, degree+2)
@@ -48,7 +49,7 @@ func Fit(f func(float64) float64, degree int) Series {
 			break
 		}
 	}
-	return best
+	return best, bestError
 }
 
 // expansion returns the truncated Chebyshev expansion.
