@@ -13,9 +13,12 @@ import (
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
-// parameterSets returns the sets from which the build chooses, smallest first. A Program that needs
-// more levels than the last has keeps no precision.
-func parameterSets() []string { return []string{"ckks-13", "ckks-14", "ckks-15"} }
+// lastResort is the parameter set for a public Brain that reaches its accuracy in no other. It has
+// more levels and a larger scale, but its proofs cost several times as much.
+const lastResort = "ckks-16"
+
+// parameterSets returns the sets from which the build chooses, smallest first.
+func parameterSets() []string { return []string{"ckks-13", "ckks-14", "ckks-15", lastResort} }
 
 var errUnusedSecret = errors.New("no number of the secret table has an effect on the answer")
 
@@ -88,6 +91,8 @@ func (c *candidate) price(d *description, params string) (*trial, error) {
 // the bound holds for every request within the ranges.
 func (t *trial) judge(sealed bool) error {
 	options := t.compiler.OptionsFor(t.manifest, nil)
+	options.Undigested = !sealed
+
 	compiled, err := squeeze.CompileWith(t.program, t.model, encode.New(), options)
 	if err != nil {
 		return err
@@ -162,6 +167,13 @@ func (t *trial) passesUnrounded() bool {
 // fitExcess is like [trial.excess] for constants and series alone.
 func (c *candidate) fitExcess(sealed bool) (index int, ratio float64) {
 	return worstOutput(c.Outputs, func(i int) float64 { return c.Outputs[i].fitError(sealed) })
+}
+
+// deviationExcess is the ratio of [candidate.fitExcess] before a manifest rounds it up. Unlike that
+// rounding, it is nearly the same for all layouts with the candidate's degrees.
+func (c *candidate) deviationExcess() float64 {
+	_, ratio := worstOutput(c.Outputs, func(i int) float64 { return c.Outputs[i].deviation() * c.Outputs[i].Unit })
+	return ratio
 }
 
 func worstOutput(outputs []output, errorOf func(index int) float64) (index int, ratio float64) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 )
@@ -12,11 +13,16 @@ import (
 // relaxationsMax bounds how often the accuracies are loosened to find some that can be reached.
 const relaxationsMax = 64
 
+// cornerPart is the part of an output's bound from which on a series may err because of a corner.
+const cornerPart = 1e-4
+
 // A laboratory runs the searches for one Brain, and remembers their candidates and trials, because
 // later searches meet the same ones.
 type laboratory struct {
 	planner     planner
 	description *description
+	// sets are the parameter sets that may be used, smallest first.
+	sets []string
 
 	candidates map[string]*candidate
 	trials     map[trialKey]*trial
@@ -45,8 +51,13 @@ type inaccurateError struct{ closest *trial }
 func (*inaccurateError) Error() string { return "no layout is accurate enough" }
 
 func newLaboratory(p planner, d *description) *laboratory {
+	sets := parameterSets()
+	if d.sealed() { // The error is mostly the seal's own rounding, which is the same in every set.
+		sets = slices.DeleteFunc(sets, isLastResort)
+	}
+
 	return &laboratory{
-		planner: p, description: d, candidates: make(map[string]*candidate),
+		planner: p, description: d, sets: sets, candidates: make(map[string]*candidate),
 		trials: make(map[trialKey]*trial), relaxed: make(map[string]relaxation),
 	}
 }
@@ -114,13 +125,12 @@ func (lab *laboratory) find(ctx context.Context) ([]*trial, error) {
 }
 
 func (lab *laboratory) searchAll(ctx context.Context) ([]*trial, error) {
-	sets := parameterSets()
+	sets := lab.sets
 	trials := make([]*trial, lab.description.Variants)
 
 	// All share one parameter set, so the earlier ones are searched again when one needs a larger set.
 	for variant := 0; variant < len(trials); variant++ {
-		s := &search{laboratory: lab, variant: variant, sets: sets}
-		t, err := s.run(ctx)
+		t, err := lab.searchVariant(ctx, variant, sets)
 		if err != nil {
 			return nil, err
 		}
@@ -133,6 +143,42 @@ func (lab *laboratory) searchAll(ctx context.Context) ([]*trial, error) {
 		}
 	}
 	return trials, nil
+}
+
+func isLastResort(params string) bool { return params == lastResort }
+
+// searchVariant returns a trial that passes, or else an [*inaccurateError] or a mistake.
+func (lab *laboratory) searchVariant(ctx context.Context, variant int, sets []string) (*trial, error) {
+	usual := &search{laboratory: lab, variant: variant, sets: sets, useless: math.Inf(1)}
+	if len(sets) > 1 {
+		usual.sets = slices.DeleteFunc(slices.Clone(sets), isLastResort)
+	}
+
+	passed, err := usual.run(ctx)
+	if passed != nil || err != nil {
+		return passed, err
+	}
+	closest := usual.closest
+
+	if len(usual.sets) < len(sets) {
+		// The advice names the costly set only if that halves the error.
+		last := &search{
+			laboratory: lab, variant: variant, sets: []string{lastResort}, useless: usual.closestRatio() / 2,
+		}
+
+		passed, err = last.run(ctx)
+		if passed != nil || err != nil {
+			return passed, err
+		}
+		if last.closestRatio() < last.useless {
+			closest = last.closest
+		}
+	}
+
+	if closest == nil {
+		return nil, usual.unbounded(ctx)
+	}
+	return nil, &inaccurateError{closest}
 }
 
 // relax accepts the error of a trial's worst output. The search has only worked on that one, so the
@@ -160,17 +206,25 @@ func (lab *laboratory) advice() error {
 	return &MistakeError{strings.Join(lines, "\n")}
 }
 
-// cause names the series that adds most to an output's error, or a seal's rounding.
+// cause names what adds most to an output's error, if that is a series or a seal's rounding. It also
+// says if the error takes the costly parameter set.
 func (t *trial) cause(index int) string {
 	o := t.Outputs[index]
 	if t.seal != nil && t.encryption[index] > o.fitError(true) {
 		return "; a seal rounds its answers, and more finely if you decrypt fewer numbers or narrow " +
 			"their range with Require"
 	}
-	if len(o.Errors) < 2 || slices.Max(o.Errors[1:]) == 0 {
+	if isLastResort(t.manifest.Params) {
+		return "; that accuracy takes " + lastResort + ", whose proofs cost several times as much"
+	}
+	if len(o.Errors) < 2 || slices.Max(o.Errors[1:]) < float64(o.Bound)/million {
 		return ""
 	}
 
 	blamed := slices.Index(o.Errors[1:], slices.Max(o.Errors[1:]))
-	return "; the hardest function to fit is at " + t.Series[blamed].Site
+	text := "; the hardest function to fit is at " + t.Series[blamed].Site
+	if o.Errors[blamed+1] < cornerPart*float64(o.Bound) {
+		return text
+	}
+	return text + "; one with a corner, like Max, keeps three digits unless you move it before Encrypt"
 }

@@ -13,10 +13,6 @@ import (
 // setbacksMax is how many raised degrees in a row may fail to come closer, before a search ends.
 const setbacksMax = 3
 
-// offeredDegrees returns the degrees that a series can get. Every second one is the highest that
-// its levels allow, and those in between save products.
-func offeredDegrees() []int { return []int{degreeMin, 5, 7, 11, 15, 23, 31, 47, 63} }
-
 // layoutsFor returns the layouts that are tried for some degrees. The first is the usual one.
 func layoutsFor(degrees []int) []layout {
 	return []layout{
@@ -31,14 +27,16 @@ func layoutsFor(degrees []int) []layout {
 // A search looks for the cheapest accurate layout of one combination of public arguments.
 //
 // A higher degree shrinks the error of a fit, but amplifies the room that a proof leaves. So the
-// search raises one degree at a time, that of the series which causes most of the error, and stops
-// at the first degrees that pass, unless even ones are cheaper.
+// search raises the degrees of the series that cause most of the error until they pass, and then
+// lowers those that it can.
 type search struct {
 	*laboratory
 
 	variant int
 	// sets are the parameter sets that may be used.
 	sets []string
+	// useless is an excess from which on a trial that fails is of no interest.
+	useless float64
 
 	// closest is the judged trial with the least excess, and refusal the last reason why a candidate
 	// could not be compiled.
@@ -46,7 +44,7 @@ type search struct {
 	refusal error
 }
 
-// run returns a trial that passes, or else an [*inaccurateError] or a mistake.
+// run returns a trial that passes, or nil if it finds none.
 func (s *search) run(ctx context.Context) (*trial, error) {
 	var unjudged []*candidate
 	setbacks := 0
@@ -58,18 +56,18 @@ func (s *search) run(ctx context.Context) (*trial, error) {
 		}
 		degrees = usual.raisedDegrees(s.sealed())
 
-		if _, ratio := usual.fitExcess(s.sealed()); !(ratio < 1) {
+		if !(usual.deviationExcess() < 1) {
 			unjudged = append(unjudged, usual)
 			continue
 		}
 
 		before := s.closest
-		passed, err := s.cheapest(ctx, usual)
+		passed, err := s.cheapest(ctx, usual, math.MaxInt64)
 		if err != nil {
 			return nil, err
 		}
 		if passed != nil {
-			return s.even(ctx, passed)
+			return s.lower(ctx, passed)
 		}
 
 		if setbacks++; s.closest != before {
@@ -79,76 +77,90 @@ func (s *search) run(ctx context.Context) (*trial, error) {
 	return s.reconsider(ctx, unjudged)
 }
 
-// even returns the cheaper of a trial that passes, and one whose series all have the degree below
-// its highest. Raising one series at a time can give it a level that raising another would save.
-func (s *search) even(ctx context.Context, passed *trial) (*trial, error) {
-	degrees, offered := passed.layout.Degrees, offeredDegrees()
-	if len(degrees) < 2 || slices.Max(degrees) <= degreeMin {
-		return passed, nil
-	}
-
-	lower := offered[slices.Index(offered, slices.Max(degrees))-1]
-	if slices.Min(degrees) >= lower { // The search has been there.
-		return passed, nil
-	}
-
-	usual, err := s.plan(ctx, s.variant, layoutsFor(slices.Repeat([]int{lower}, len(degrees)))[0])
+// lower returns the cheapest trial that passes with lower degrees than a given one. Series that run
+// side by side only save a level together, so it lowers all of them before each on its own.
+func (s *search) lower(ctx context.Context, passed *trial) (*trial, error) {
+	best, err := s.descend(ctx, passed, loweredTogether)
 	if err != nil {
 		return nil, err
 	}
-	if _, ratio := usual.fitExcess(s.sealed()); !(ratio < 1) {
+
+	for i := range passed.Series {
+		best, err = s.descend(ctx, best, func(degrees []int) [][]int { return loweredAt(degrees, i) })
+		if err != nil {
+			return nil, err
+		}
+	}
+	if best == passed {
 		return passed, nil
 	}
 
-	other, err := s.cheapest(ctx, usual)
-	if err != nil || other != nil && other.work < passed.work {
-		return other, err
+	// Lower degrees amplify less, so a cheaper scaling may now pass.
+	usual, err := s.plan(ctx, s.variant, layoutsFor(best.layout.Degrees)[0])
+	if err != nil {
+		return nil, err
 	}
-	return passed, nil
+
+	other, err := s.cheapest(ctx, usual, best.work)
+	return cmp.Or(other, best), err
+}
+
+// descend moves from a trial to one of its next degrees, as long as that passes and saves work.
+func (s *search) descend(ctx context.Context, t *trial, next func([]int) [][]int) (*trial, error) {
+	for _, degrees := range next(t.layout.Degrees) {
+		c, err := s.plan(ctx, s.variant, layout{degrees, t.layout.Gain, t.layout.Boost})
+		if _, mistake := errors.AsType[*MistakeError](err); mistake {
+			continue // A larger error widens the ranges, which may not fit.
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		if !t.leavesRoomFor(c) {
+			continue
+		}
+
+		cheaper, err := s.cheapestOf(ctx, []*candidate{c}, t.work)
+		if err != nil {
+			return nil, err
+		}
+		if cheaper != nil {
+			return s.descend(ctx, cheaper, next)
+		}
+	}
+	return t, nil
+}
+
+// leavesRoomFor reports whether a candidate with nearly a trial's degrees may pass. That saves
+// compiling it, since the error of encryption changes little from one degree to the next.
+func (t *trial) leavesRoomFor(c *candidate) bool {
+	if len(c.Outputs) != len(t.Outputs) {
+		return false
+	}
+
+	_, ratio := worstOutput(c.Outputs, func(i int) float64 {
+		return c.Outputs[i].fitError(t.seal != nil) + t.encryption[i] - t.encryption[i]/8
+	})
+	return ratio <= 1
 }
 
 // reconsider judges the degrees whose usual fit alone has missed the accuracy. One of them may be
 // the closest, and with another layout it may even pass.
 func (s *search) reconsider(ctx context.Context, unjudged []*candidate) (*trial, error) {
 	for _, c := range slices.Backward(unjudged) {
-		if _, ratio := c.fitExcess(s.sealed()); ratio >= s.closestRatio() {
+		if s.hopeless(c.deviationExcess()) {
 			continue
 		}
-		if passed, err := s.cheapest(ctx, c); passed != nil || err != nil {
+		if passed, err := s.cheapest(ctx, c, math.MaxInt64); passed != nil || err != nil {
 			return passed, err
 		}
 	}
-
-	if s.closest == nil {
-		return nil, s.unbounded(ctx)
-	}
-	return nil, &inaccurateError{s.closest}
+	return nil, nil //nolint:nilnil // The closest trial says what can be reached.
 }
 
-// raisedDegrees returns the next degrees to try, or nil if no series that matters can be raised.
-func (c *candidate) raisedDegrees(sealed bool) []int {
-	index, _ := c.fitExcess(sealed)
-	parts := c.Outputs[index].Errors
-	offered := offeredDegrees()
-
-	blamed := -1
-	for i := range len(parts) - 1 {
-		raisable := c.layout.Degrees[i] < slices.Max(offered) && parts[i+1] > 0
-		if raisable && (blamed < 0 || parts[i+1] > parts[blamed+1]) {
-			blamed = i
-		}
-	}
-	if blamed < 0 {
-		return nil
-	}
-
-	degrees := slices.Clone(c.layout.Degrees)
-	degrees[blamed] = offered[slices.Index(offered, degrees[blamed])+1]
-	return degrees
-}
-
-// cheapest returns the cheapest layout with a candidate's degrees that passes, or nil.
-func (s *search) cheapest(ctx context.Context, usual *candidate) (*trial, error) {
+// cheapest returns the cheapest layout with a candidate's degrees that passes with less than some
+// work, or nil.
+func (s *search) cheapest(ctx context.Context, usual *candidate, work int64) (*trial, error) {
 	candidates := []*candidate{usual}
 	for _, l := range layoutsFor(usual.layout.Degrees)[1:] {
 		c, err := s.plan(ctx, s.variant, l)
@@ -162,14 +174,18 @@ func (s *search) cheapest(ctx context.Context, usual *candidate) (*trial, error)
 			candidates = append(candidates, c)
 		}
 	}
+	return s.cheapestOf(ctx, candidates, work)
+}
 
+func (s *search) cheapestOf(ctx context.Context, candidates []*candidate, work int64) (*trial, error) {
 	var trials []*trial
 	for _, c := range candidates {
 		t, err := s.price(c, s.sets)
-		if err == nil {
-			trials = append(trials, t)
-		} else if !s.refused(err) {
+		if err != nil && !s.refused(err) {
 			return nil, err
+		}
+		if err == nil && t.work < work {
+			trials = append(trials, t)
 		}
 	}
 
@@ -196,8 +212,7 @@ func (s *search) judge(ctx context.Context, t *trial) (passes bool, err error) {
 		return false, err
 	}
 
-	// Compiling is slow, and encryption can only add to the error of the fit.
-	if _, ratio := t.fitExcess(s.sealed()); ratio > 1 && ratio >= s.closestRatio() {
+	if _, ratio := t.fitExcess(s.sealed()); s.hopeless(ratio) {
 		return false, nil
 	}
 	if t.encryption == nil {
@@ -214,6 +229,12 @@ func (s *search) judge(ctx context.Context, t *trial) (passes bool, err error) {
 		s.closest = t
 	}
 	return t.passes(), nil
+}
+
+// hopeless reports whether a fit with some excess is not worth compiling, which is slow. Encryption
+// can only add to its error.
+func (s *search) hopeless(fitExcess float64) bool {
+	return fitExcess > 1 && fitExcess >= min(s.closestRatio(), s.useless)
 }
 
 func (s *search) closestRatio() float64 {
