@@ -2,7 +2,6 @@ package fhe
 
 import (
 	"context"
-	"math/big"
 )
 
 // Engine executes Plans. Every engine returns the same bytes for the same Plan, constants, keys and
@@ -72,15 +71,22 @@ const (
 	WireRescale WireKind = 3
 )
 
-// Wire is one recorded integer polynomial: N coefficients in coefficient domain.
+// Wire is one recorded integer polynomial: N centred integers in coefficient domain, given by their
+// residues.
+//
+// The estimate of an approximate base extension may have missed the centred representative by one
+// multiple of the modulus that the integers came from. One prime beyond that modulus tells which
+// representative it was, because the integer is below twice the modulus.
 type Wire struct {
 	// Step is the index of the Plan step that made it.
 	Step int
 	Kind WireKind
 	// Index is the digit or component.
 	Index int
-	// Coeffs are owned by the recorder once it was called.
-	Coeffs []*big.Int
+	// Limbs hold the reduced residues modulo each of Primes. They are valid only during the call of
+	// the recorder, which must not change them.
+	Primes []uint64
+	Limbs  [][]uint64
 }
 
 // Recorder receives the integers of a run, the witness of a proof.

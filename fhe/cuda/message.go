@@ -101,15 +101,15 @@ type message struct {
 	memory uint64
 	// record asks a run for its wires.
 	record bool
-	// wire, step, index and width describe a wire: width is the number of words of a magnitude.
-	wire               fhe.WireKind
-	step, index, width uint32
-	text               string
+	// wire, step, index and primes describe a wire; primes is the number of its limbs.
+	wire                fhe.WireKind
+	step, index, primes uint32
+	text                string
 }
 
 const (
 	// messageVersion changes with the form of messages or memory.
-	messageVersion = 2
+	messageVersion = 3
 	textMax        = 384
 	messageBytes   = 128 + textMax
 	// memoryMax bounds the words of attached memory: 1 TiB.
@@ -130,7 +130,7 @@ func (m message) bytes() []byte {
 	b = binary.LittleEndian.AppendUint64(b, m.id)
 	b = binary.LittleEndian.AppendUint64(b, m.memory)
 	b = append(append(b, m.plan[:]...), m.keys[:]...)
-	for _, v := range []uint32{uint32(m.wire), m.step, m.index, m.width, uint32(len(text)), 0, 0, 0} {
+	for _, v := range []uint32{uint32(m.wire), m.step, m.index, m.primes, uint32(len(text)), 0, 0, 0} {
 		b = binary.LittleEndian.AppendUint32(b, v)
 	}
 	return append(append(b, text...), make([]byte, textMax-len(text))...)
@@ -146,7 +146,7 @@ func parseMessage(b []byte) (message, error) {
 		kind: kind(word(4)), code: code(word(8)), record: word(12) == 1,
 		id: binary.LittleEndian.Uint64(b[16:]), memory: binary.LittleEndian.Uint64(b[24:]),
 		plan: abi.Digest(b[32:64]), keys: abi.Digest(b[64:96]),
-		wire: fhe.WireKind(word(96)), step: word(100), index: word(104), width: word(108),
+		wire: fhe.WireKind(word(96)), step: word(100), index: word(104), primes: word(108),
 	}
 	size := word(112)
 	switch {

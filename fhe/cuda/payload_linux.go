@@ -3,7 +3,6 @@ package cuda
 import (
 	"encoding/binary"
 	"fmt"
-	"math/big"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -17,7 +16,7 @@ import (
 //	         the Galois element of each, and the limbs of all digits of B of each
 //	run      both components of each input, then room for those of each result
 //	input    both components of one input, which in the conjugate-invariant ring is not in its run
-//	wire     for each coefficient 1 if it is negative, else 0, and its magnitude, lowest word first
+//	wire     its primes, then its limbs
 
 // writer fills memory from its start.
 type writer struct{ rest []uint64 }
@@ -256,49 +255,34 @@ func copyPolys(to, from []fhe.Ciphertext) {
 	}
 }
 
-// widthMax bounds the words of a coefficient: digits have at most 32 primes below 2^62.
-const widthMax = 32
+// wirePrimesMax bounds the primes of a wire: a digit has at most 32, and one more tells its sign.
+const wirePrimesMax = 33
 
-// wireMemory returns the coefficients of a wire and their width.
-func wireMemory(w fhe.Wire) (*memory, uint32, error) {
-	width := 1
-	for _, c := range w.Coeffs {
-		width = max(width, len(c.Bits()))
-	}
-	m, err := newMemory(len(w.Coeffs) * (1 + width))
+// wireMemory returns the primes of a wire, followed by its limbs.
+func wireMemory(w fhe.Wire) (*memory, error) {
+	m, err := newMemory(len(w.Primes) * (1 + len(w.Limbs[0])))
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	for i, c := range w.Coeffs {
-		at := m.words[i*(1+width):]
-		if c.Sign() < 0 {
-			at[0] = 1
-		}
-		for k, word := range c.Bits() {
-			at[1+k] = uint64(word)
-		}
+
+	at := copy(m.words, w.Primes)
+	for _, limb := range w.Limbs {
+		at += copy(m.words[at:], limb)
 	}
-	return m, uint32(width), nil
+	return m, nil
 }
 
-// readWire returns the wire that a message tells, of n coefficients.
+// readWire returns the wire that a message tells, of n coefficients. It copies the words, which the
+// other process could still change.
 func readWire(m message, with *memory, n int) (fhe.Wire, error) {
 	w := fhe.Wire{Kind: m.wire, Step: int(m.step), Index: int(m.index)}
-	width := int(m.width)
-	if with == nil || width == 0 || width > widthMax || len(with.words) != n*(1+width) {
-		return w, fmt.Errorf("%w: a wire of width %d", errMessage, width)
+	primes := int(m.primes)
+	if with == nil || primes == 0 || primes > wirePrimesMax || len(with.words) != primes*(1+n) {
+		return w, fmt.Errorf("%w: a wire of %d primes", errMessage, primes)
 	}
-	w.Coeffs = make([]*big.Int, n)
-	for i := range w.Coeffs {
-		at := with.words[i*(1+width):][:1+width]
-		bits := make([]big.Word, width)
-		for k := range bits {
-			bits[k] = big.Word(at[1+k])
-		}
-		w.Coeffs[i] = new(big.Int).SetBits(bits)
-		if at[0] == 1 {
-			w.Coeffs[i].Neg(w.Coeffs[i])
-		}
-	}
+
+	words := slices.Clone(with.words)
+	w.Primes = words[:primes:primes]
+	w.Limbs = slices.Collect(slices.Chunk(words[primes:], n))
 	return w, nil
 }

@@ -317,12 +317,13 @@ type teller struct {
 // Record implements [fhe.Recorder]. It returns when the node took the wire.
 func (t *teller) Record(w fhe.Wire) error {
 	t.started = true
-	m, width, err := wireMemory(w)
+	m, err := wireMemory(w)
 	if err != nil {
 		return err
 	}
 	defer m.close()
 	return t.server.tell(t.ctx, t.run, message{
-		kind: tellWire, wire: w.Kind, step: uint32(w.Step), index: uint32(w.Index), width: width,
+		kind: tellWire, wire: w.Kind, step: uint32(w.Step), index: uint32(w.Index),
+		primes: uint32(len(w.Primes)),
 	}, m)
 }

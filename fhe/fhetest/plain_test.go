@@ -251,15 +251,9 @@ func (r *plainRun) record(kind fhe.WireKind, index int, primes []uint64, residue
 	if r.recorder == nil {
 		return nil
 	}
-	basis, err := rns.NewBasis(primes)
-	if err != nil {
-		return err
-	}
-	coeffs, err := basis.ReconstructPoly(residues)
-	if err != nil {
-		return err
-	}
-	return r.recorder.Record(fhe.Wire{Step: r.now, Kind: kind, Index: index, Coeffs: coeffs})
+	return r.recorder.Record(fhe.Wire{
+		Step: r.now, Kind: kind, Index: index, Primes: primes, Limbs: residues,
+	})
 }
 
 func (r *plainRun) rescale(a []limbs) ([]limbs, error) {

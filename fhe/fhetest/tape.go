@@ -7,16 +7,34 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
 // Tape is a recorder that keeps all wires, in order. It is not safe for concurrent use.
 type Tape struct {
-	Wires []fhe.Wire
+	Wires []TapedWire
+}
+
+// TapedWire is a copy of a wire, with the integers that its residues stand for.
+type TapedWire struct {
+	fhe.Wire
+
+	Coeffs []*big.Int
 }
 
 // Record implements [fhe.Recorder].
 func (t *Tape) Record(w fhe.Wire) error {
-	t.Wires = append(t.Wires, w)
+	basis, err := rns.NewBasis(w.Primes)
+	if err != nil {
+		return fmt.Errorf("tape: %w", err)
+	}
+	coeffs, err := basis.ReconstructPoly(w.Limbs)
+	if err != nil {
+		return fmt.Errorf("tape: %w", err)
+	}
+
+	w.Primes, w.Limbs = slices.Clone(w.Primes), fhe.Poly{Limbs: w.Limbs}.Clone().Limbs
+	t.Wires = append(t.Wires, TapedWire{Wire: w, Coeffs: coeffs})
 	return nil
 }
 

@@ -79,6 +79,5 @@ func restored(sub *ring.SubRing, limb []uint64) []uint64 {
 
 // record reports the centred integers with the given residues.
 func (r *run) record(kind fhe.WireKind, index int, primes []uint64, limbs [][]uint64) error {
-	wire := fhe.Wire{Step: r.now, Kind: kind, Index: index}
-	return r.opts.RecordResidues(wire, primes, limbs)
+	return r.opts.Record(fhe.Wire{Step: r.now, Kind: kind, Index: index, Primes: primes, Limbs: limbs})
 }

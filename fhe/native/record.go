@@ -2,6 +2,7 @@ package native
 
 import (
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
 // wires is a stage without work that tells a recorder the integers of a digit or a remainder. It
@@ -35,32 +36,48 @@ func (l *layout) wires(kind fhe.WireKind, from, count int, of func(index int) wi
 	}
 }
 
-// record computes with the vectors of the limbs.
-func (s *wires) record(t *tables, from [][]uint64, opts fhe.RunOptions) error {
+// record computes with the vectors of the limbs, on the free cores of a pool.
+func (s *wires) record(t *tables, from [][]uint64, pool *cores.Pool, opts fhe.RunOptions) error {
 	moduli := t.params.ModuliQP()
 	first := s.last + 1 - len(s.limbs)
-	primes := moduli[first : s.last+1 : s.last+1]
-	x := fhe.NewPoly(t.params.N(), len(s.limbs)+2).Limbs
-	limbs, v, more := x[:len(s.limbs)], x[len(s.limbs)], x[len(s.limbs)+1]
-	for i, limb := range from {
+	wire := s.wire
+	wire.Primes = moduli[first : s.last+1 : s.last+1]
+	if s.check == s.last && !s.transformed && !s.prepared {
+		wire.Limbs = from
+		return opts.Record(wire)
+	}
+
+	wire.Limbs = make([][]uint64, len(from), len(from)+1)
+	pool.Each(len(from), func(i int) {
+		limb := make([]uint64, t.params.N())
 		switch {
 		case s.transformed:
-			t.primes[first+i].Inverse(limbs[i], limb)
+			t.primes[first+i].Inverse(limb, from[i])
 		case s.prepared:
-			t.special.basis.Restore(i, limbs[i], limb)
+			t.special.basis.Restore(i, limb, from[i])
 		default:
-			copy(limbs[i], limb)
+			copy(limb, from[i])
 		}
+		wire.Limbs[i] = limb
+	})
+
+	if s.check != s.last {
+		wire.Primes = append(wire.Primes, moduli[s.check])
+		wire.Limbs = append(wire.Limbs, s.extended(t, wire.Limbs))
 	}
-	if s.check == s.last {
-		return opts.RecordResidues(s.wire, primes, limbs)
-	}
+	return opts.Record(wire)
+}
+
+// extended returns the residues modulo the prime check, as the run's base extension computes them.
+func (s *wires) extended(t *tables, limbs [][]uint64) []uint64 {
 	e := t.special
 	if s.wire.Kind == fhe.WireDigit {
 		e = t.digits[s.last]
 	}
-	y := fhe.Poly{Limbs: limbs}.Clone().Limbs
-	e.split(y, v)
-	e.apply(t, s.check, more, y, v)
-	return opts.RecordResidues(s.wire, append(primes, moduli[s.check]), append(limbs, more))
+
+	shares := fhe.Poly{Limbs: limbs}.Clone().Limbs
+	estimate, out := make([]uint64, t.params.N()), make([]uint64, t.params.N())
+	e.split(shares, estimate)
+	e.apply(t, s.check, out, shares, estimate)
+	return out
 }

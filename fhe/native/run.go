@@ -173,7 +173,8 @@ func (f *frame) err(ctx context.Context) error {
 func (f *frame) runStages(stages []stage, opts fhe.RunOptions) error {
 	for _, s := range stages {
 		if w, ok := s.(*wires); ok && opts.Recorder != nil {
-			if err := w.record(f.tables, f.gather(nil, w.limbs), opts); err != nil {
+			limbs := f.gather(nil, w.limbs)
+			if err := w.record(f.tables, limbs, f.plan.engine.cores, opts); err != nil {
 				return err
 			}
 		}

@@ -134,7 +134,7 @@ func (e *Engine) NewTape(p *fhe.Plan) (out *Tape, err error) {
 // are, in this order. It computes on the goroutine of the caller.
 func (t *Tape) Record(o Operation, limbs [][]uint64, opts fhe.RunOptions) (err error) {
 	defer guard(&err)
-	return o.wires.record(t.tables, limbs, opts)
+	return o.wires.record(t.tables, limbs, nil, opts)
 }
 
 // tapeWriter turns stages into operations.

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"math/big"
 	"math/bits"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
 const (
@@ -141,8 +144,30 @@ func parts(b *big.Int) []int64 {
 	return out
 }
 
-// SplitParts cuts an integer into count balanced parts in base 2^48: all but the last in
-// [-2^47, 2^47). It returns [ErrWitness] if the last part does not fit 60 bits.
+// Split writes the integers that have the given residues as the balanced parts of some polynomials,
+// the lowest first. It reports whether all parts are within their bounds.
+func (s *System) Split(out [][]int64, polys []int, radix *rns.Radix, limbs [][]uint64) bool {
+	if !radix.Parts(out, limbs, PartBits) {
+		return false
+	}
+
+	for k, poly := range polys {
+		if !s.Polys[poly].holds(out[k]) {
+			return false
+		}
+	}
+	return true
+}
+
+// holds reports whether some coefficients are within the polynomial's bound.
+func (p Poly) holds(coeffs []int64) bool {
+	bound := p.Bound
+	return !slices.ContainsFunc(coeffs, func(c int64) bool { return uint64(c+bound) > uint64(2*bound) })
+}
+
+// SplitParts is the reference for [System.Split]. It cuts an integer into count balanced parts in
+// base 2^48: all but the last in [-2^47, 2^47). It returns [ErrWitness] if the last part does not
+// fit 60 bits.
 func SplitParts(x *big.Int, count int) ([]int64, error) {
 	out := make([]int64, count)
 	rest := new(big.Int).Set(x)

@@ -1,23 +1,27 @@
 package identity
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
-	"runtime"
 	"slices"
-	"sync"
 
 	"github.com/cerberus-host/cerberus/fhe/rns"
+	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
 // cacheBytes bounds the memory of the transformed factors that are kept.
 const cacheBytes = 256 << 20
+
+// waveBytes bounds the memory of the values that are computed side by side, with their factors.
+const waveBytes = cacheBytes / 4
 
 // evaluation computes identities modulo their primes, in transformed form.
 type evaluation struct {
 	system *System
 	public *Publics
 	wires  *Witness
+	cores  *cores.Pool
 	fast   func(q uint64, logN int) (Arithmetic, bool)
 	fields map[int]*field
 	cache  map[evaluated][]uint64
@@ -37,11 +41,12 @@ type evaluated struct {
 }
 
 func newEvaluation(
-	s *System, public *Publics, w *Witness, fast func(q uint64, logN int) (Arithmetic, bool),
+	s *System, public *Publics, w *Witness, pool *cores.Pool,
+	fast func(q uint64, logN int) (Arithmetic, bool),
 ) *evaluation {
 	return &evaluation{
-		system: s, public: public, wires: w, fast: fast, fields: make(map[int]*field),
-		cache: make(map[evaluated][]uint64),
+		system: s, public: public, wires: w, cores: pool, fast: fast,
+		fields: make(map[int]*field), cache: make(map[evaluated][]uint64),
 	}
 }
 
@@ -68,16 +73,74 @@ func (v *evaluation) field(prime int) (*field, error) {
 	return f, nil
 }
 
-// define returns the lifted polynomial with which the identity holds. It stands in the
-// identity once, by itself.
-func (v *evaluation) define(id Identity, at int) ([]int64, error) {
-	f, err := v.field(id.Prime)
-	if err != nil {
+// define returns the coefficients of the first few of some values: as many as can be computed side
+// by side, and at least one. All wires before the first must be there.
+func (v *evaluation) define(values []int) ([][]int64, error) {
+	wave, factors := v.wave(values)
+	for _, at := range wave {
+		if _, err := v.field(v.definition(at).Prime); err != nil {
+			return nil, err
+		}
+	}
+	if err := v.prepare(factors); err != nil {
 		return nil, err
 	}
-	if err := v.prepare(id, at); err != nil {
-		return nil, err
+
+	out := make([][]int64, len(wave))
+	v.cores.Each(len(wave), func(i int) { out[i] = v.solve(wave[i]) })
+	for i, at := range wave {
+		if p := v.system.Polys[at]; !p.holds(out[i]) {
+			return nil, fmt.Errorf("%w: a coefficient of %s exceeds its bound", ErrWitness, p)
+		}
 	}
+	return out, nil
+}
+
+// definition returns the identity that defines a value. The value stands in it once, by itself.
+func (v *evaluation) definition(at int) Identity { return v.system.Identities[v.system.defined[at]] }
+
+// wave returns the first values that do not depend on each other and fit the memory, and their
+// factors, each once.
+func (v *evaluation) wave(values []int) (wave []int, factors []evaluated) {
+	seen := make(map[evaluated]bool)
+	for count, at := range values {
+		own := v.factors(at)
+		inWave := func(e evaluated) bool { return slices.Contains(values[:count], e.poly) }
+		full := (count+len(factors)+len(own))*8*v.system.Plan.Params.N() > waveBytes
+		if count > 0 && (full || slices.ContainsFunc(own, inWave)) {
+			return values[:count], factors
+		}
+
+		for _, e := range own {
+			if !seen[e] {
+				seen[e] = true
+				factors = append(factors, e)
+			}
+		}
+	}
+	return values, factors
+}
+
+// factors lists the factors of a value's definition, apart from the value.
+func (v *evaluation) factors(at int) []evaluated {
+	id := v.definition(at)
+	var out []evaluated
+	for _, t := range id.Terms {
+		if isAtom(t, at) {
+			continue
+		}
+		for _, f := range t.Factors {
+			out = append(out, evaluated{f.Poly, f.Galois, id.Prime})
+		}
+	}
+	return out
+}
+
+// solve returns the lifted polynomial with which a value's definition holds. Its factors must have
+// been prepared.
+func (v *evaluation) solve(at int) []int64 {
+	id := v.definition(at)
+	f := v.fields[id.Prime]
 	r, n := f.ring, v.system.Plan.Params.N()
 	sum, term := make([]uint64, n), make([]uint64, n)
 	var own uint64
@@ -106,47 +169,26 @@ func (v *evaluation) define(id Identity, at int) ([]int64, error) {
 	for i, x := range sum {
 		out[i] = Lift(x, r.Value())
 	}
-	return out, nil
+	return out
 }
 
 // isAtom reports whether a term is one polynomial.
 func isAtom(t Term, poly int) bool { return len(t.Factors) == 1 && t.Factors[0].Poly == poly }
 
-// prepare transforms the factors of an identity but the polynomial at, on all processors.
-func (v *evaluation) prepare(id Identity, at int) error {
-	need := make(map[evaluated]bool)
-	var order []evaluated
-	for _, t := range id.Terms {
-		for _, f := range t.Factors {
-			if e := (evaluated{f.Poly, f.Galois, id.Prime}); !need[e] && !isAtom(t, at) {
-				need[e] = true
-				order = append(order, e)
-			}
-		}
-	}
-	if (len(v.cache)+len(order))*8*v.system.Plan.Params.N() > cacheBytes {
+// prepare transforms the factors that the cache lacks.
+func (v *evaluation) prepare(factors []evaluated) error {
+	if (len(v.cache)+len(factors))*8*v.system.Plan.Params.N() > cacheBytes {
 		clear(v.cache)
 	}
-	order = slices.DeleteFunc(order, func(e evaluated) bool { return v.cache[e] != nil })
-	results := make([][]uint64, len(order))
-	failures := make([]error, len(order))
-	var group sync.WaitGroup
-	workers := min(runtime.GOMAXPROCS(0), len(order))
-	for w := range workers {
-		group.Go(func() {
-			for i := w; i < len(order); i += workers {
-				results[i], failures[i] = v.transformed(order[i])
-			}
-		})
-	}
-	group.Wait()
-	for i, e := range order {
-		if failures[i] != nil {
-			return failures[i]
-		}
+	factors = slices.DeleteFunc(factors, func(e evaluated) bool { return v.cache[e] != nil })
+
+	results := make([][]uint64, len(factors))
+	failures := make([]error, len(factors))
+	v.cores.Each(len(factors), func(i int) { results[i], failures[i] = v.transformed(factors[i]) })
+	for i, e := range factors {
 		v.cache[e] = results[i]
 	}
-	return nil
+	return cmp.Or(failures...)
 }
 
 // transformed returns a factor in transformed form.

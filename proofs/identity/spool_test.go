@@ -23,7 +23,7 @@ func TestSpool(t *testing.T) {
 		c := identity.NewCollector(r.system)
 		c.Spool(dir, polys*8*int64(r.system.Plan.Params.N()))
 		for _, w := range r.tape.Wires {
-			if err := c.Record(w); err != nil {
+			if err := c.Record(w.Wire); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -62,7 +62,7 @@ func TestSpool(t *testing.T) {
 	c := identity.NewCollector(r.system)
 	c.Spool(t.TempDir()+"/nowhere", 0)
 	for _, w := range r.tape.Wires {
-		if err = c.Record(w); err != nil {
+		if err = c.Record(w.Wire); err != nil {
 			break
 		}
 	}
@@ -80,7 +80,7 @@ func TestCloseCollector(t *testing.T) {
 		c := identity.NewCollector(r.system)
 		c.Spool(dir, 0)
 		for _, w := range r.tape.Wires[:wires] {
-			if err := c.Record(w); err != nil {
+			if err := c.Record(w.Wire); err != nil {
 				t.Fatal(err)
 			}
 		}

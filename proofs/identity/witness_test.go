@@ -32,7 +32,7 @@ func record(t *testing.T, s shape, seed uint64) *taped {
 func (r *taped) collect() (*identity.Witness, error) {
 	c := identity.NewCollector(r.system)
 	for _, w := range r.tape.Wires {
-		if err := c.Record(w); err != nil {
+		if err := c.Record(w.Wire); err != nil {
 			return nil, err
 		}
 	}
@@ -81,27 +81,27 @@ func TestWitnessWithoutOutputs(t *testing.T) {
 // TestCollectorRefuses: a record that is missing, of a step that has none, of the wrong
 // length, or too large.
 func TestCollectorRefuses(t *testing.T) {
-	huge := new(big.Int).Lsh(big.NewInt(1), 400)
 	for name, change := range map[string]func(tape *fhetest.Tape){
 		"another step": func(tape *fhetest.Tape) {
 			at := slices.IndexFunc(tape.Wires, isRescale)
 			tape.Wires[at].Step = 1 << 20
 		},
 		"another kind": func(tape *fhetest.Tape) { tape.Wires[0].Kind = 99 },
-		"short": func(tape *fhetest.Tape) {
-			tape.Wires[0].Coeffs = tape.Wires[0].Coeffs[1:]
-		},
+		"short":        func(tape *fhetest.Tape) { tape.Wires[0].Limbs[0] = tape.Wires[0].Limbs[0][1:] },
 		"long": func(tape *fhetest.Tape) {
-			tape.Wires[0].Coeffs = append(tape.Wires[0].Coeffs, huge)
+			tape.Wires[0].Limbs[0] = append(tape.Wires[0].Limbs[0], 1)
 		},
-		"too many bits": func(tape *fhetest.Tape) { tape.Wires[0].Coeffs[3] = huge },
+		"a limb too few": func(tape *fhetest.Tape) { tape.Wires[0].Limbs = tape.Wires[0].Limbs[1:] },
+		"no primes":      func(tape *fhetest.Tape) { tape.Wires[0].Primes, tape.Wires[0].Limbs = nil, nil },
+		"no prime":       func(tape *fhetest.Tape) { tape.Wires[0].Primes[0] = 1 << 40 },
 		"missing": func(tape *fhetest.Tape) {
 			at := slices.IndexFunc(tape.Wires, isRescale)
 			tape.Wires = slices.Delete(tape.Wires, at, at+1)
 		},
 		"beyond its bound": func(tape *fhetest.Tape) {
 			at := slices.IndexFunc(tape.Wires, isRescale)
-			tape.Wires[at].Coeffs[0] = big.NewInt(1 << 50)
+			tape.Wires[at].Primes[0] = 1<<61 - 1
+			tape.Wires[at].Limbs[0][0] = 1 << 50
 		},
 	} {
 		r := record(t, shape{4, 5, 2}, 27)
@@ -165,4 +165,4 @@ func TestWireBounds(t *testing.T) {
 	}
 }
 
-func isRescale(w fhe.Wire) bool { return w.Kind == fhe.WireRescale }
+func isRescale(w fhetest.TapedWire) bool { return w.Kind == fhe.WireRescale }

@@ -3,7 +3,6 @@ package prover
 import (
 	"fmt"
 	"maps"
-	"math/big"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -49,81 +48,6 @@ func testWords(t *testing.T, width, logDegree, cosets int) *chinese {
 	return c
 }
 
-// TestInteger: integers come back from their residues, signs included, and fall into the parts
-// that package identity cuts.
-func TestInteger(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	other, err := rns.NewModulus(12289)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, width := range []int{20, 90, 150, 199, 216} {
-		c := testWords(t, width, logDegreeMin, 1)
-		list := []*big.Int{new(big.Int), big.NewInt(1), big.NewInt(-1)}
-		for range 200 {
-			x := new(big.Int)
-			for range 4 {
-				x.Lsh(x, 64).Add(x, new(big.Int).SetUint64(r.Uint64()))
-			}
-			x.Rsh(x, uint(256-width+r.IntN(width)))
-			list = append(list, x, new(big.Int).Neg(x))
-		}
-		for _, x := range list {
-			var digits [wordsMax]uint64
-			residues := make([][]uint64, len(c.words))
-			for i, w := range c.words {
-				digits[i] = new(big.Int).Mod(x, new(big.Int).SetUint64(w.m.Value())).Uint64()
-				residues[i] = []uint64{0, digits[i]}
-			}
-			sum := new(big.Int)
-			for i, digit := range c.split(residues, 2, 1) {
-				sum.Add(sum, new(big.Int).Mul(c.radix(i), big.NewInt(digit[0])))
-			}
-			if sum.Cmp(x) != 0 {
-				t.Fatalf("%d bits: digits of %v instead of %v", width, sum, x)
-			}
-			c.digits(&digits)
-			if want := new(big.Int).Mod(x, big.NewInt(12289)); c.modulo(&digits, other) != want.Uint64() {
-				t.Fatalf("%v is not %d modulo 12289", x, c.modulo(&digits, other))
-			}
-			got, negative := c.integer(&digits)
-			back := bigOf(got)
-			if negative {
-				back.Neg(back)
-			}
-			if back.Cmp(x) != 0 {
-				t.Fatalf("%d bits: %v instead of %v", width, back, x)
-			}
-			testSplit(t, x, got, negative, (width+identity.PartBits-1)/identity.PartBits)
-		}
-	}
-	if _, err := wordPrimes(50*wordsMax, 6, nil); err == nil {
-		t.Error("sums of 300 bits are accepted")
-	}
-}
-
-func testSplit(t *testing.T, x *big.Int, words [wholeWords]uint64, negative bool, count int) {
-	t.Helper()
-	parts := make([][]int64, count)
-	for i := range parts {
-		parts[i] = make([]int64, 1)
-	}
-	want, err := identity.SplitParts(x, count)
-	if ok := split(parts, 0, words, negative); ok != (err == nil) {
-		t.Fatalf("%v: fits %t, error %v", x, ok, err)
-	} else if ok && !slices.Equal(slices.Concat(parts...), want) {
-		t.Fatalf("%v: parts %v instead of %v", x, parts, want)
-	}
-}
-
-func bigOf(words [wholeWords]uint64) *big.Int {
-	out := new(big.Int)
-	for i := len(words) - 1; i >= 0; i-- {
-		out.Lsh(out, 64).Add(out, new(big.Int).SetUint64(words[i]))
-	}
-	return out
-}
-
 // TestWordPrimes: a prime that will be divided by is none of the words.
 func TestWordPrimes(t *testing.T) {
 	all, err := wordPrimes(200, 13, nil)
@@ -137,14 +61,8 @@ func TestWordPrimes(t *testing.T) {
 	if want := []uint64{all[0], all[2], all[3]}; !slices.Equal(rest, want) {
 		t.Errorf("%v without %d: %v", all, all[1], rest)
 	}
-}
-
-// TestSplitRefuses: an integer beyond its parts is not cut.
-func TestSplitRefuses(t *testing.T) {
-	for _, words := range [][wholeWords]uint64{{0, 1 << 63}, {0, 0, 1}, {0, 0, 0, 1 << 63}} {
-		if split([][]int64{{0}, {0}}, 0, words, false) {
-			t.Errorf("%x fits two parts", words)
-		}
+	if _, err := wordPrimes(50*wordsMax, 6, nil); err == nil {
+		t.Error("sums of 300 bits are accepted")
 	}
 }
 

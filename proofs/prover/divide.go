@@ -33,7 +33,7 @@ func (j *job) divide() error {
 	}
 	err = j.sums(groups, func(group, row int, residues [][]uint64) {
 		at := first[group] + row
-		j.high[at] = groups[group].words.split(residues, j.shape.Degree*(s.HBlocks+1), j.shape.Degree)
+		j.high[at] = groups[group].words.digits(residues, j.shape.Degree, j.shape.Degree*(s.HBlocks+1))
 		low[at] = j.divided(whole[at], residues, s.Prime(s.Groups[group].Prime))
 	})
 	if err != nil {
@@ -77,9 +77,7 @@ func (j *job) chooseWords(equations []identity.Equation) ([]rows, []*chinese, er
 	counts, widest := make([]int, len(equations)), 0
 	for i, e := range equations {
 		width := quotientWidth(s, e)
-		if counts[i] = wordCount(width + quotientSlack); counts[i] > wholeMax {
-			return nil, nil, fmt.Errorf("%w: a quotient of %d bits", identity.ErrBound, width)
-		}
+		counts[i] = wordCount(width + quotientSlack)
 		for _, r := range e.Rows {
 			widths[r.Group] = max(widths[r.Group], width+quotientSlack)
 			widest = max(widest, widths[r.Group])
@@ -121,92 +119,31 @@ func (j *job) divided(c *chinese, residues [][]uint64, prime uint64) [][]uint64 
 	out := make([][]uint64, len(c.words))
 	for k, w := range c.words {
 		inverse, _ := w.m.Inv(prime) // words are other primes
-		companion := w.m.Shoup(inverse)
-		out[k] = make([]uint64, j.shape.Degree)
-		for i := range out[k] {
-			out[k][i] = w.m.MulShoup(residues[k][i], inverse, companion)
-		}
+		out[k] = make([]uint64, j.degree)
+		w.Scale(out[k], residues[k][:j.degree], inverse)
 	}
 	return out
 }
 
 // cut writes the parts of an equation's quotient, the sum of those of its combinations, and reports
 // whether they are within their bounds. A combination that its prime does not divide has an
-// enormous quotient modulo the other primes: it does not fit the parts.
+// enormous quotient modulo the other primes: it does not fit the parts. The first summand is
+// overwritten.
 func (j *job) cut(c *chinese, summands [][][]uint64, polys []int) bool {
-	s := j.request.System
+	s, sum := j.request.System, summands[0]
+	for k, w := range c.words {
+		for _, x := range summands[1:] {
+			w.Add(sum[k], sum[k], x[k])
+		}
+		sum[k] = sum[k][:j.shape.Degree]
+	}
+
 	out := make([][]int64, len(polys))
 	for k, poly := range polys {
 		out[k] = make([]int64, j.shape.Degree)
 		j.quotients[poly-s.Quotients] = out[k]
 	}
-	ok := true
-	for i := range j.shape.Degree {
-		var digits [wordsMax]uint64
-		for k, w := range c.words {
-			for _, x := range summands {
-				digits[k] = w.m.Add(digits[k], x[k][i])
-			}
-		}
-		c.digits(&digits)
-		words, negative := c.integer(&digits)
-		ok = ok && split(out, i, words, negative)
-		for k, poly := range polys {
-			bound := s.Polys[poly].Bound
-			ok = ok && out[k][i] <= bound && out[k][i] >= -bound
-		}
-	}
-	return ok
-}
-
-// split writes the balanced parts in base 2^48 of an integer at coefficient i, and reports
-// whether it fits.
-func split(out [][]int64, i int, words [wholeWords]uint64, negative bool) bool {
-	const mask = 1<<identity.PartBits - 1
-	carry := int64(0)
-	for k := range out {
-		at := k * identity.PartBits
-		low := words[at/64] >> (at % 64)
-		if at%64 > 0 && at/64+1 < len(words) {
-			low |= words[at/64+1] << (64 - at%64)
-		}
-		var d int64
-		if k < len(out)-1 {
-			d = int64(low&mask) + carry
-			carry = 0
-			if d >= 1<<(identity.PartBits-1) {
-				d -= 1 << identity.PartBits
-				carry = 1
-			}
-		} else {
-			if low>>62 != 0 || beyond(words, at+64) {
-				return false
-			}
-			d = int64(low) + carry
-		}
-		if negative {
-			d = -d
-		}
-		out[k][i] = d
-	}
-	return true
-}
-
-// beyond reports whether a bit from position at on is set.
-func beyond(words [wholeWords]uint64, at int) bool {
-	for i := range words {
-		switch {
-		case at <= i*64:
-			if words[i] != 0 {
-				return true
-			}
-		case at < (i+1)*64:
-			if words[i]>>(at%64) != 0 {
-				return true
-			}
-		}
-	}
-	return false
+	return s.Split(out, polys, c.Radix, sum)
 }
 
 // explain returns the error for an equation of which a combination is not divisible: it names the
@@ -234,15 +171,7 @@ func (j *job) checkGroup(c *chinese, group int) error {
 		weights[at], groups[group] = 1, rows{[][]uint64{weights}, c}
 		wrong := -1
 		err := j.sums(groups, func(_, _ int, residues [][]uint64) {
-			for i := j.shape.Degree - 1; i >= 0; i-- {
-				var digits [wordsMax]uint64
-				for k := range c.words {
-					digits[k] = residues[k][i]
-				}
-				if c.digits(&digits); c.modulo(&digits, prime) != 0 {
-					wrong = i
-				}
-			}
+			wrong = c.firstIndivisible(residues, j.shape.Degree, prime)
 		})
 		if err != nil {
 			return err

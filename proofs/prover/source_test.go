@@ -162,8 +162,8 @@ func restores(c *chinese, x *big.Int) bool {
 		residues = append(residues, []uint64{r.Uint64()})
 	}
 	sum := new(big.Int)
-	for i, digit := range c.split(residues, 1, 0) {
-		sum.Add(sum, new(big.Int).Mul(c.radix(i), big.NewInt(digit[0])))
+	for i, digit := range c.digits(residues, 0, 1) {
+		sum.Add(sum, new(big.Int).Mul(c.Weight(i), big.NewInt(digit[0])))
 	}
 	return sum.Cmp(x) == 0
 }
