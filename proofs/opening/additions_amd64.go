@@ -33,7 +33,7 @@ func newAffineArithmetic(inputs []bn254.G1Affine) arithmetic {
 }
 
 // tableArithmetic returns a constructor of the fastest arithmetic for inputs that many sums share.
-// Only commitments use it, so no verification depends on the AVX2 kernels.
+// Only provers use it, so no verifier depends on the AVX2 kernels.
 func tableArithmetic(inputs []bn254.G1Affine) func() arithmetic {
 	if hasIFMA() || !hasAVX2() {
 		return func() arithmetic { return newAffineArithmetic(inputs) }

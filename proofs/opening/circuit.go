@@ -3,9 +3,12 @@ package opening
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"strings"
 
 	"github.com/consensys/gnark-crypto/ecc"
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+	"github.com/consensys/gnark/backend/witness"
 	"github.com/consensys/gnark/constraint"
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
@@ -75,6 +78,21 @@ func Compile(size int) (*cs.R1CS, error) {
 		return nil, fmt.Errorf("%w: the circuit does not commit to exactly its vector", ErrSetup)
 	}
 	return system, nil
+}
+
+// assignment returns the circuit's inputs in gnark's form.
+func assignment(w, y []fr.Element, claim fr.Element) (witness.Witness, error) {
+	values := make(chan any, len(y)+1+len(w))
+	for _, value := range slices.Concat(y, []fr.Element{claim}, w) {
+		values <- value
+	}
+	close(values)
+
+	full, err := witness.New(ecc.BN254.ScalarField())
+	if err != nil {
+		return nil, err
+	}
+	return full, full.Fill(len(y)+1, len(w), values)
 }
 
 // maskHint returns the number of the hint that draws the mask which the proof system adds

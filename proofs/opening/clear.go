@@ -81,6 +81,13 @@ func (c *Clear) Open(
 	return out, nil
 }
 
+// Check implements [Prover].
+func (c *Clear) Check(
+	commitment bn254.G1Affine, y []fr.Element, s fr.Element, opening []byte,
+) error {
+	return c.Verify(commitment, y, s, opening)
+}
+
 // Size implements [Verifier].
 func (c *Clear) Size() int { return c.size }
 

@@ -32,8 +32,13 @@
 //
 // The additions use AVX-512 IFMA, AVX2 or gnark-crypto's field arithmetic, whichever the processor
 // has; GODEBUG=cpu.avx512f=off and cpu.avx2=off mask the first two. All give the same points. A
-// batch with equal or opposite operands falls back to Jacobian additions. Verification never uses
+// batch with equal or opposite operands falls back to Jacobian additions. A [Verifier] never uses
 // the AVX2 kernels. The time of a commitment depends on the vector.
+//
+// # Computing openings
+//
+// gnark has no hook for its sums, but its proving key is plain data. [Setup.Open] computes four of
+// the sums in G1 with the same additions, and gives gnark a key without their points (short.go).
 //
 // # Trust
 //

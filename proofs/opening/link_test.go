@@ -4,12 +4,10 @@ import (
 	"context"
 	"testing"
 
-	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/backend"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
-	"github.com/consensys/gnark/backend/witness"
 	"github.com/consensys/gnark/constraint/solver"
 )
 
@@ -35,20 +33,8 @@ func TestLink(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	values := make(chan any, 2*size+1)
-	for i := range y {
-		values <- y[i]
-	}
-	values <- y.InnerProduct(w)
-	for i := range w {
-		values <- w[i]
-	}
-	close(values)
-	full, err := witness.New(ecc.BN254.ScalarField())
+	full, err := assignment(w, y, y.InnerProduct(w))
 	if err != nil {
-		t.Fatal(err)
-	}
-	if err := full.Fill(size+1, size, values); err != nil {
 		t.Fatal(err)
 	}
 	for _, masked := range []bool{false, true} {

@@ -33,14 +33,38 @@ func sumOfProducts(points []bn254.G1Affine, scalars []fr.Element, workers int) b
 	return multiExp(points, scalars, workers)
 }
 
+// fixedPoints are the points of many sums of a prover, in the form of its fastest arithmetic.
+type fixedPoints struct {
+	points        []bn254.G1Affine
+	newArithmetic func() arithmetic
+}
+
+func newFixedPoints(points []bn254.G1Affine) fixedPoints {
+	return fixedPoints{points, tableArithmetic(points)}
+}
+
+// sum returns the sum of the points, each times a field element, and uses all cores.
+func (p fixedPoints) sum(scalars []fr.Element) *bn254.G1Affine {
+	return new(bn254.G1Affine).FromJacobian(new(p.multiExp(scalars, everyCore())))
+}
+
 // multiExp returns the sum of the points, each times a field element: digit by digit, on as many
 // cores as there are workers. For a few thousand points it takes some half of the time that
 // gnark-crypto's takes.
 func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.G1Jac {
+	return plainPoints(points).multiExp(scalars, workers)
+}
+
+// plainPoints leaves the points as they are, which costs nothing and avoids the AVX2 kernels.
+func plainPoints(points []bn254.G1Affine) fixedPoints {
+	return fixedPoints{points, func() arithmetic { return newAffineArithmetic(points) }}
+}
+
+func (p fixedPoints) multiExp(scalars []fr.Element, workers int) bn254.G1Jac {
 	n := len(scalars)
 	digits := digitsOf(scalars, scalarBits)
 	for i := range n {
-		if points[i].IsInfinity() {
+		if p.points[i].IsInfinity() {
 			for at := i; at < len(digits); at += n {
 				digits[at] = 0
 			}
@@ -49,7 +73,7 @@ func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.
 	var sums [scalarDigits]bn254.G1Jac
 	var next atomic.Int64
 	work := func() {
-		a := &adder{arithmetic: newAffineArithmetic(points)}
+		a := &adder{arithmetic: p.newArithmetic()}
 		for at := int(next.Add(1) - 1); at < scalarDigits; at = int(next.Add(1) - 1) {
 			a.begin(n, 1<<(scalarBits-1))
 			a.addMultiples(0, digits[at*n:][:n])
@@ -57,7 +81,7 @@ func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.
 		}
 	}
 	var others sync.WaitGroup
-	for range workers - 1 {
+	for range min(workers, scalarDigits) - 1 {
 		others.Go(work)
 	}
 	work()

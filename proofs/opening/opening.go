@@ -57,4 +57,7 @@ type Prover interface {
 	// repeatable with testing/cryptotest); [Clear] blinds nothing. It returns [ErrOpening] if
 	// the claim is false.
 	Open(ctx context.Context, w, y []fr.Element, s fr.Element) ([]byte, error)
+	// Check is the Verify of the same setup, with the prover's faster arithmetic. Only a valid
+	// opening hides w, so one of a secret vector must pass Check before anybody else sees it.
+	Check(c bn254.G1Affine, y []fr.Element, s fr.Element, opening []byte) error
 }

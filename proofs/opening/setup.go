@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr/pedersen"
 	"github.com/consensys/gnark/backend"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
-	"github.com/consensys/gnark/backend/witness"
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
 
@@ -39,6 +37,9 @@ type Setup struct {
 	system   *cs.R1CS
 	basis    *basis
 	mask     solver.HintID
+	short    *shortKey
+	// public are the verifier's points for Y and S.
+	public fixedPoints
 }
 
 var _ Prover = (*Setup)(nil)
@@ -155,7 +156,9 @@ func (s *Setup) finish() error {
 		return err
 	}
 	s.basis = newBasis(points[:size])
-	return nil
+	s.public = newFixedPoints(s.verifier.publicPoints())
+	s.short, err = newShortKey(&s.key, size)
+	return err
 }
 
 // Verifier returns the verifying part.
@@ -182,28 +185,24 @@ func (s *Setup) Open(
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	values := make(chan any, 2*size+1)
-	for i := range y {
-		values <- y[i]
-	}
-	values <- claim
-	for i := range w {
-		values <- w[i]
-	}
-	close(values)
-	full, err := witness.New(ecc.BN254.ScalarField())
+
+	full, err := assignment(w, y, claim)
 	if err != nil {
 		return nil, fmt.Errorf("open: %w", err)
 	}
-	if err := full.Fill(size+1, size, values); err != nil {
-		return nil, fmt.Errorf("open: %w", err)
-	}
-	proof, err := groth16.Prove(s.system, &s.key, full,
-		backend.WithSolverOptions(solver.OverrideHint(s.mask, noMask)))
+	proof, err := s.short.prove(w, y, func(key *groth16.ProvingKey) (*groth16.Proof, error) {
+		return groth16.Prove(s.system, key, full,
+			backend.WithSolverOptions(solver.OverrideHint(s.mask, noMask)))
+	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrOpening, err)
 	}
 	return encodeOpening(proof), nil
+}
+
+// Check implements [Prover].
+func (s *Setup) Check(c bn254.G1Affine, y []fr.Element, claim fr.Element, opening []byte) error {
+	return s.verifier.verify(s.public, c, y, claim, opening)
 }
 
 // Size implements [Verifier].
@@ -220,6 +219,16 @@ func (v *verifier) OpeningBytes() int { return openingBytes }
 
 // Verify implements [Verifier]. The commitment is the caller's: the bytes hold none.
 func (v *verifier) Verify(c bn254.G1Affine, y []fr.Element, s fr.Element, opening []byte) error {
+	return v.verify(plainPoints(v.publicPoints()), c, y, s, opening)
+}
+
+// publicPoints returns the points of the key for Y and S.
+func (v *verifier) publicPoints() []bn254.G1Affine { return v.key.G1.K[1 : v.size+2] }
+
+// verify takes the result of [verifier.publicPoints], with an arithmetic for them.
+func (v *verifier) verify(
+	points fixedPoints, c bn254.G1Affine, y []fr.Element, s fr.Element, opening []byte,
+) error {
 	if len(y) != v.size {
 		return fmt.Errorf("%w: %d public elements instead of %d", ErrVector, len(y), v.size)
 	}
@@ -231,11 +240,9 @@ func (v *verifier) Verify(c bn254.G1Affine, y []fr.Element, s fr.Element, openin
 	// The public values enter as the sum of their points, which takes most of the time: this is the
 	// key of a circuit that has them as constants.
 	key, last := v.key, v.size+1
-	public := append(slices.Clone(y), s)
-	sum := multiExp(key.G1.K[1:last+1], public, everyCore())
-	sum.AddMixed(&key.G1.K[0])
-	var constant bn254.G1Affine
-	key.G1.K = []bn254.G1Affine{*constant.FromJacobian(&sum), key.G1.K[last+1]}
+	constant := points.sum(append(slices.Clone(y), s))
+	constant.Add(constant, &key.G1.K[0])
+	key.G1.K = []bn254.G1Affine{*constant, key.G1.K[last+1]}
 	if err := groth16.Verify(proof, &key, nil); err != nil {
 		return fmt.Errorf("%w: %w", ErrOpening, err)
 	}

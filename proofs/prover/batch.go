@@ -2,6 +2,7 @@ package prover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"math/bits"
@@ -14,8 +15,10 @@ import (
 // BatchMax is how many tasks a [Batch] has at most.
 const BatchMax = 1 << protocol.DepthMax
 
+var errInvalidOpening = errors.New("this machine computed an invalid opening")
+
 // Batch generates the proofs of several tasks with one opening, which dominates the time for a Plan
-// with few steps. All tasks run one Plan, and their Systems have version 2. Each task gets its own
+// with few steps. All tasks run one Plan, and their Systems have version 2 or later. Each task gets its own
 // proof, even if others fail. A Batch is used once.
 type Batch struct {
 	prover  *Prover
@@ -146,17 +149,13 @@ func (b *Batch) challenge() {
 
 // open joins the products of all tasks and opens the root.
 func (b *Batch) open() {
-	root, paths := b.products()
-	if len(b.members) > 1 && !b.committed(&root) {
-		b.blame()
-		root, paths = b.products()
-	}
-	if b.first() == nil {
-		return
-	}
 	began := b.prover.cfg.Now()
-	opening, err := b.prover.cfg.Setup.Open(b.ctx, root.vector, b.first().public, root.S)
+	opening, paths, err := b.openRoot()
+	if errors.Is(err, errInvalidOpening) && b.blame() && b.first() != nil {
+		opening, paths, err = b.openRoot()
+	}
 	b.opening = b.prover.cfg.Now().Sub(began)
+
 	for i, m := range b.members {
 		if !m.alive {
 			continue
@@ -168,16 +167,34 @@ func (b *Batch) open() {
 	}
 }
 
+// openRoot returns the opening of all living tasks' products, and each task's path to their root.
+// It returns no opening that fails its check, because that one could reveal the tasks' witnesses to
+// each other's clients.
+func (b *Batch) openRoot() (opening []byte, paths [][]folded, err error) {
+	root, paths := b.products()
+	setup, public := b.prover.cfg.Setup, b.first().public
+	opening, err = setup.Open(b.ctx, root.vector, public, root.S)
+	if err != nil {
+		return nil, paths, err
+	}
+
+	if err := setup.Check(root.C, public, root.S, opening); err != nil {
+		return nil, paths, fmt.Errorf("%w: %w", errInvalidOpening, err)
+	}
+	return opening, paths, nil
+}
+
 // blame ends the tasks whose commitments are not those of their polynomials: one of them would
-// spoil the proofs of all.
-func (b *Batch) blame() {
+// spoil the proofs of all. It reports whether there were any.
+func (b *Batch) blame() (found bool) {
 	for _, m := range b.members {
 		if m.alive && !b.committed(&m.folded) {
-			m.alive = false
+			m.alive, found = false, true
 			m.failure = fmt.Errorf("%w: the commitments do not match the polynomials; the keys may differ",
 				ErrRequest)
 		}
 	}
+	return found
 }
 
 // products makes a tree of what all proofs are folded into.
