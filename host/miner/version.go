@@ -15,6 +15,8 @@ func versionLevel(v identity.Version) int {
 		return 0
 	case 2:
 		return level.BatchProofs
+	case 3:
+		return level.SummedProofs
 	default:
 		return state.Level
 	}

@@ -118,14 +118,19 @@ type System struct {
 	defined map[int]int
 }
 
-// Committed returns how many polynomials the prover of a run commits to, and the bits that
+// Committed returns how many integer polynomials the prover of a run commits to, and the bits that
 // their coefficients have at most.
 func (s *System) Committed() (wires int, committed int64) {
-	for _, p := range s.Polys[s.Wires:] {
+	polys := s.Polys[s.Wires:]
+	if s.Options.Version >= Summed {
+		polys = s.Polys[s.Wires:s.Quotients]
+	}
+
+	for _, p := range polys {
 		const sign = 1
 		committed += int64(s.Plan.Params.N()) * int64(bits.Len64(uint64(p.Bound))+sign)
 	}
-	return len(s.Polys) - s.Wires, committed
+	return len(polys), committed
 }
 
 // Options configures [Build].

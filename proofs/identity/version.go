@@ -12,10 +12,13 @@ import (
 type Version uint32
 
 // released is the newest version that programs of this source offer and accept.
-const released Version = 2
+const released Version = 3
 
 // Batched is the first version whose proofs can share an opening.
 const Batched Version = 2
+
+// Summed is the first version that commits to one weighted sum of the quotients instead of each.
+const Summed Version = 3
 
 // versionPrefix precedes the number in a version's name.
 const versionPrefix = "cerberus-attestation/"

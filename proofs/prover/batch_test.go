@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
+
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/cores"
@@ -16,7 +19,7 @@ import (
 
 // batched are the options of Systems whose proofs share an opening.
 func batched() identity.Options {
-	return identity.Options{Version: identity.Batched, CommittedKeys: true}
+	return identity.Options{Version: identity.Summed, CommittedKeys: true}
 }
 
 // tasks are runs of one Plan on other inputs.
@@ -131,6 +134,31 @@ func TestBatchFalseClaim(t *testing.T) {
 	}})
 	results := newBatch(t, p, requests).Prove()
 	spared(t, "a false claim", setup, requests, results, 1, identity.ErrWitness)
+}
+
+// miscomputing is a setup whose openings are off, as after a wrong sum.
+type miscomputing struct{ opening.Prover }
+
+func (m miscomputing) Open(ctx context.Context, w, y []fr.Element, _ fr.Element) ([]byte, error) {
+	wrong := fr.Vector(slices.Clone(w))
+	wrong[0].Double(&wrong[0])
+	return m.Prover.Open(ctx, wrong, y, wrong.InnerProduct(y))
+}
+
+// TestBatchWithholdsAnInvalidOpening: only a valid opening hides the witnesses of the other tasks.
+func TestBatchWithholdsAnInvalidOpening(t *testing.T) {
+	groth16, err := opening.NewDevelopment(t.Context(), 16, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := newProver(t, Config{Setup: miscomputing{groth16}})
+	for count := 1; count <= 2; count++ {
+		for i, got := range newBatch(t, p, tasks(t, groth16, count)).Prove() {
+			if !errors.Is(got.Err, errInvalidOpening) || got.Proof != nil {
+				t.Errorf("task %d of %d: %d bytes, error %v", i, count, len(got.Proof), got.Err)
+			}
+		}
+	}
 }
 
 // TestBatchCancel: all end with the context, in every phase.

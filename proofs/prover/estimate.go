@@ -45,7 +45,7 @@ const (
 	perResidue
 	// perProjected is a coefficient of a projected polynomial.
 	perProjected
-	// perScalar is a coefficient of H.
+	// perScalar is a coefficient of H or L.
 	perScalar
 	// perEvaluated is a coefficient that is multiplied by a field element and summed.
 	perEvaluated
@@ -105,16 +105,25 @@ func countWork(s *identity.System, openingSize int) ([5]work, error) {
 	for _, sum := range t.sums {
 		summands += int64(len(sum))
 	}
+
+	project := work{perBit: widths(quotients) * n, perProjected: polys * n}
+	combine := work{perScalar: blocks * n, perEvaluated: residues * blocks}
+	folded := polys
+	if s.Options.Version >= identity.Summed {
+		project[perBit], folded = 0, int64(len(wires))
+		combine[perScalar] += n
+		combine[perEvaluated] += int64(len(quotients)) * n
+	}
 	return [...]work{
 		{perBit: widths(wires) * n},
 		{
 			perButterfly: butterflies(s, words), perSummand: summands * wordsMost * (blocks + 1) * n,
 			perResidue: residues * (blocks + 1),
 		},
-		{perBit: widths(quotients) * n, perProjected: polys * n},
-		{perScalar: blocks * n, perEvaluated: residues * blocks},
+		project,
+		combine,
 		{
-			perEvaluated: (int64(len(s.Claims)) + 2*polys) * n, perView: int64(len(s.Views)+1) * n,
+			perEvaluated: (int64(len(s.Claims)) + 2*folded) * n, perView: int64(len(s.Views)+1) * n,
 			perOpened: int64(openingSize),
 		},
 	}, nil

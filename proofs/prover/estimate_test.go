@@ -57,6 +57,7 @@ func TestProofTime(t *testing.T) {
 	}
 	shorter("fewer rotations", 4, 1, 8192)
 	shorter("version 2", 8, 2, 8192)
+	shorter("version 3", 8, 3, 8192)
 	shorter("a smaller setup", 8, 1, 2048)
 	for _, path := range kernel.Paths() {
 		if path != kernel.Portable {

@@ -27,7 +27,8 @@ const (
 	PhaseCommit = "commit"
 	// PhaseDivide combines the identities and divides by their primes.
 	PhaseDivide = "divide"
-	// PhaseProject commits to the quotients, then shows that wires and quotients are small.
+	// PhaseProject shows that wires and quotients are small. Up to version 2, it first commits to the
+	// quotients.
 	PhaseProject = "project"
 	// PhaseCombine combines the remaining equations and divides by X^N+1.
 	PhaseCombine = "combine"
@@ -126,8 +127,8 @@ type Request struct {
 
 // Stats reports the cost of a proof.
 type Stats struct {
-	// Wires and Quotients are committed polynomials, CommittedBits the sum of the widths of
-	// their coefficients, a sign included.
+	// Wires and Quotients count polynomials. CommittedBits is the sum of the widths of the
+	// coefficients, a sign included, of those that have commitments.
 	Wires, Quotients, CommittedBits int
 	// Bytes is the length of the proof.
 	Bytes int

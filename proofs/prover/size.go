@@ -30,9 +30,9 @@ func HeldBytes(s *identity.System) int64 {
 		combinations += g.Combinations()
 	}
 	// For each coefficient: what is left of the combinations until H is there, then pairs of
-	// vectors for the sum-check; all the time quotients, H and what is opened.
+	// vectors for the sum-check; all the time quotients, H, L and what is opened.
 	divided := 8 * wordsMax * combinations * s.HBlocks
 	reduced := 2 * fr.Bytes << bits.Len(uint(len(s.Views)))
-	always := 8*(len(s.Polys)-s.Quotients) + fr.Bytes*(s.HBlocks+2)
+	always := 8*(len(s.Polys)-s.Quotients) + fr.Bytes*(s.HBlocks+3)
 	return int64(s.Plan.Params.N()) * int64(max(divided, reduced)+always)
 }

@@ -1,6 +1,9 @@
 package prover
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
 	"github.com/cerberus-host/cerberus/proofs/internal/protocol"
@@ -22,10 +25,9 @@ type sumCheck struct {
 }
 
 // pair returns pair k of those that are left: vectors and blocks [k*len(eq), (k+1)*len(eq)),
-// weighed.
+// weighed. One pair has all wires, so the cores share each pair instead of taking one each.
 func (c *sumCheck) pair(k int) (y, w []fr.Element, err error) {
 	sh := c.job.shape
-	var list []weighed
 	for m := range c.eq {
 		at := k*len(c.eq) + m
 		a, b := at/sh.Blocks, at%sh.Blocks
@@ -35,31 +37,37 @@ func (c *sumCheck) pair(k int) (y, w []fr.Element, err error) {
 		if y == nil {
 			y, w = make([]fr.Element, sh.Size), make([]fr.Element, sh.Size)
 		}
+
 		c.addPublic(y, a, b, &c.eq[m])
-		for poly, coef := range c.claim.Coefs[a] { // sums are exact: the order does not matter
-			coeffs, err := c.job.coeffs(poly)
-			if err != nil {
-				return nil, nil, err
-			}
-			part := weighed{w: block(c.job, coeffs, b)}
-			part.weight.Mul(coef, &c.eq[m])
-			if list = append(list, part); len(list) == foldMax {
-				c.job.folder.fold(w[:len(part.w)], list, 0)
-				list = list[:0]
-			}
+		if err := c.addCommitted(w, a, b, &c.eq[m]); err != nil {
+			return nil, nil, err
 		}
-		if a == 0 { // H stands under the first view
-			for i := range c.job.h {
-				var weight fr.Element
-				weight.Mul(&c.claim.H[i], &c.eq[m])
-				addScaled(w, block(c.job, c.job.h[i], b), &weight)
-			}
-		}
-	}
-	if len(list) > 0 {
-		c.job.folder.fold(w[:len(list[0].w)], list, 0)
 	}
 	return y, w, nil
+}
+
+// addCommitted adds block b of everything that is claimed under public vector a.
+func (c *sumCheck) addCommitted(w []fr.Element, a, b int, weight *fr.Element) error {
+	j, coefs := c.job, c.claim.Coefs[a]
+	for polys := range slices.Chunk(slices.Sorted(maps.Keys(coefs)), foldMax) {
+		list := make([]weighed, len(polys))
+		for i, poly := range polys {
+			coeffs, err := j.coeffs(poly)
+			if err != nil {
+				return err
+			}
+			list[i].w = block(j, coeffs, b)
+			list[i].weight.Mul(coefs[poly], weight)
+		}
+		if err := j.foldAll(w[:len(list[0].w)], list); err != nil {
+			return err
+		}
+	}
+
+	for i, coef := range c.claim.Field[a] {
+		addScaled(w, block(j, j.overField[i], b), coef.Mul(&coef, weight))
+	}
+	return nil
 }
 
 // addPublic adds block b of public vector a.
@@ -88,11 +96,15 @@ func (c *sumCheck) make(left int) error {
 		return nil
 	}
 	c.y, c.w = make([][]fr.Element, left), make([][]fr.Element, left)
-	return c.job.parallel(PhaseOpen, left, func(_, k int) error {
+	for k := range left {
+		c.job.tell(PhaseOpen, k, left)
 		var err error
 		c.y[k], c.w[k], err = c.pair(k)
-		return err
-	})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // round returns the values at 0 and 2 of the polynomial that is the sum over pairs of

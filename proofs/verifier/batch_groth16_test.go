@@ -21,7 +21,7 @@ func TestBatchGroth16(t *testing.T) {
 	compiled := everyStep(t, prooftest.Params(t, 4, 4, 1))
 	tasks := make([]*scene, 3)
 	for i := range tasks {
-		o := identity.Options{CommittedKeys: true, Version: identity.Batched}
+		o := identity.Options{CommittedKeys: true, Version: identity.Summed}
 		tasks[i] = stage(t, compiled, setup, o, uint64(i))
 		tasks[i].Statement = abi.SumDigest([]byte{byte(i)})
 	}

@@ -26,7 +26,7 @@ func TestFullBatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	compiled := everyStep(t, prooftest.Params(t, 4, 4, 1))
-	o := identity.Options{CommittedKeys: true, Version: identity.Batched}
+	o := identity.Options{CommittedKeys: true, Version: identity.Summed}
 	base := stage(t, compiled, setup, o, 1)
 	tasks := make([]*scene, 64)
 	for i := range tasks {

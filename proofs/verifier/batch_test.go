@@ -3,6 +3,7 @@ package verifier_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"maps"
 	"testing"
 	"time"
@@ -17,7 +18,7 @@ import (
 // batchOf returns tasks of one Plan.
 func batchOf(t testing.TB, count int, o identity.Options) []*scene {
 	t.Helper()
-	o.Version = identity.Batched
+	o.Version = max(o.Version, identity.Batched)
 	params, setup := prooftest.Params(t, 4, 4, 1), prooftest.Clear(t, 16)
 	out := make([]*scene, count)
 	for i := range out {
@@ -62,7 +63,15 @@ func references(t testing.TB, tasks []*scene) []*reference {
 // TestBatchReference: the prover with big integers and recursive trees makes the same proofs, to
 // the last byte: for a task alone, and for three, of which one fails.
 func TestBatchReference(t *testing.T) {
-	tasks := batchOf(t, 3, identity.Options{})
+	for _, version := range []identity.Version{identity.Batched, identity.Summed} {
+		t.Run(version.String(), func(t *testing.T) {
+			matchBatchReference(t, batchOf(t, 3, identity.Options{Version: version}))
+		})
+	}
+}
+
+func matchBatchReference(t *testing.T, tasks []*scene) {
+	t.Helper()
 	for _, count := range []int{1, 3} {
 		some := tasks[:count]
 		if count == 3 {
@@ -98,9 +107,9 @@ func TestBatchReference(t *testing.T) {
 }
 
 // TestForgeInBatch repeats the forgeries with a task that is the left or the right child of an
-// honest neighbour.
+// honest neighbour, in each version that has batches.
 func TestForgeInBatch(t *testing.T) {
-	defer func() { batchPlace = -1 }()
+	defer func() { batchPlace, batchVersion = -1, identity.Batched }()
 	forgeries := map[string]func(*testing.T){
 		"large wire": TestForgeLargeWire, "encodings": TestRefuseEncodings,
 	}
@@ -113,12 +122,15 @@ func TestForgeInBatch(t *testing.T) {
 			"cancelling": TestForgeCancelling, "slack": TestRemainderSlack, "bound": TestForgeBound,
 			"publics": TestForgePublics, "committed keys": TestForgeCommittedKeys,
 			"flips": TestRefuseFlips, "shared quotient": TestForgeSharedQuotient,
+			"linear rows": TestForgeLinearRows, "sum": TestForgeSum,
 		})
 	}
-	for place, side := range []string{"left", "right"} {
-		batchPlace = place
-		for name, forge := range forgeries {
-			t.Run(side+" "+name, forge)
+	for _, batchVersion = range []identity.Version{identity.Batched, identity.Summed} {
+		for place, side := range []string{"left", "right"} {
+			batchPlace = place
+			for name, forge := range forgeries {
+				t.Run(fmt.Sprintf("version %d %s %s", batchVersion, side, name), forge)
+			}
 		}
 	}
 }

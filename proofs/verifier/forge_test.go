@@ -198,13 +198,24 @@ func TestForgeLateWires(t *testing.T) {
 func TestForgeProof(t *testing.T) {
 	slowtest.Heavy(t)
 	s := smallScene(t, identity.Options{CommittedKeys: true})
+	// Without commitments to quotients, the last points of H and L take their place.
+	quotients := func(p *protocol.Proof) (first, second *bn254.G1Affine) {
+		if len(p.Quotients) == 0 {
+			return &p.H[len(p.H)-1], &p.H[len(p.H)-2]
+		}
+		return &p.Quotients[0][0], &p.Quotients[1][0]
+	}
 	for name, change := range map[string]func(p *protocol.Proof){
 		"swapped wires": func(p *protocol.Proof) { p.Wires[0], p.Wires[1] = p.Wires[1], p.Wires[0] },
 		"swapped quotients": func(p *protocol.Proof) {
-			p.Quotients[0], p.Quotients[1] = p.Quotients[1], p.Quotients[0]
+			first, second := quotients(p)
+			*first, *second = *second, *first
+		},
+		"a zero quotient": func(p *protocol.Proof) {
+			first, _ := quotients(p)
+			*first = bn254.G1Affine{}
 		},
 		"a zero point":      func(p *protocol.Proof) { p.Wires[0][0] = bn254.G1Affine{} },
-		"a zero quotient":   func(p *protocol.Proof) { p.Quotients[0][0] = bn254.G1Affine{} },
 		"H":                 func(p *protocol.Proof) { p.H[0] = p.Wires[0][0] },
 		"a projection":      func(p *protocol.Proof) { p.Projections[0][9].Lo ^= 1 },
 		"a claim":           func(p *protocol.Proof) { p.Claims[0].SetOne() },

@@ -24,6 +24,7 @@ type reference struct {
 	matrix  *protocol.Projection
 	// polys are the coefficients of all polynomials of the System.
 	polys []poly
+	// h has the blocks of H and, from version 3 on, L.
 	h     [][]fr.Element
 	forge forgery
 	// claim is what is opened: a public vector, the one behind a commitment, and their product.
@@ -39,8 +40,10 @@ type forgery struct {
 	// identities modulo the field, whatever their size.
 	quotients func(r *reference)
 	exact     bool
-	rows      func(r *reference, rows [][protocol.Rows]protocol.Row)
-	h         func(h [][]fr.Element)
+	// exactSum makes L the sum of the equations modulo X^N+1, whatever the quotients are.
+	exactSum bool
+	rows     func(r *reference, rows [][protocol.Rows]protocol.Row)
+	h        func(h [][]fr.Element)
 	// withoutH leaves the quotient by X^N+1 out of what is opened.
 	withoutH bool
 	// claims changes the claimed values; proof changes the finished proof.
@@ -110,7 +113,7 @@ func (r *reference) reduce() {
 	call(r.forge.late)
 	r.divide()
 	call(r.forge.quotients)
-	r.proof.Quotients = r.commitAll(r.shape.Quotients)
+	r.proof.Quotients = r.commitAll(r.shape.CommittedQuotients())
 	r.matrix = r.session.Quotients(r.proof.Quotients)
 	r.project()
 	r.ch.Delta = r.session.Projections(r.proof.Projections)
@@ -319,22 +322,20 @@ func (r *reference) project() {
 	}
 }
 
-// combine divides the sum of all combinations by X^N+1. What remains is left out.
+// combine divides the sum of all equations by X^N+1. What remains should be the sum of the
+// quotients, L.
 func (r *reference) combine() {
 	n := r.shape.Degree
 	sum := make([]fr.Element, (r.System.HBlocks+1)*n)
+	quotients := make([]fr.Element, n)
 	power := fr.One()
 	for _, e := range r.System.Equations() {
 		all, primes := r.equation(e)
+		addScaled(sum, elements(all), &power)
 		for part, at := range e.Quotient {
-			q := new(big.Int).Lsh(primes, uint(part*identity.PartBits))
-			for i, x := range r.polys[at] {
-				all[i].Sub(all[i], new(big.Int).Mul(x, q))
-			}
-		}
-		for i, x := range elements(all) {
-			x.Mul(&x, &power)
-			sum[i].Add(&sum[i], &x)
+			var weight fr.Element
+			weight.SetBigInt(new(big.Int).Lsh(primes, uint(part*identity.PartBits)))
+			addScaled(quotients, elements(r.polys[at]), weight.Mul(&weight, &power))
 		}
 		power.Mul(&power, &r.ch.Delta)
 	}
@@ -345,6 +346,12 @@ func (r *reference) combine() {
 	}
 	for b := range r.System.HBlocks {
 		r.h = append(r.h, quotient[b*n:(b+1)*n])
+	}
+	if r.forge.exactSum {
+		quotients = sum[:n]
+	}
+	if r.shape.Summed() {
+		r.h = append(r.h, quotients)
 	}
 	if r.forge.h != nil {
 		r.forge.h(r.h)
@@ -387,9 +394,9 @@ func (r *reference) sumCheck() {
 		for at, coef := range claim.Coefs[a] {
 			addScaled(folded, elements(r.polys[at]), coef)
 		}
-		for b := range r.h {
-			if a == 0 && !r.forge.withoutH {
-				addScaled(folded, r.h[b], &claim.H[b])
+		for b := range claim.Field[a] {
+			if !r.forge.withoutH {
+				addScaled(folded, r.h[b], &claim.Field[a][b])
 			}
 		}
 		for b := range sh.Blocks {
@@ -470,7 +477,7 @@ func (r *reference) residual(claims []fr.Element) fr.Element {
 	powers := protocol.Powers(r.ch.Gamma, r.shape.Degree)
 	for b := range r.h {
 		x := product([][]fr.Element{powers}, [][]fr.Element{r.h[b]})
-		x.Mul(&x, &c.H[b])
+		x.Mul(&x, &c.Field[0][b])
 		sum.Add(&sum, &x)
 	}
 	return *sum.Sub(&sum, &c.Target)

@@ -25,7 +25,7 @@ func layoutOf(sh *protocol.Shape, proof []byte) layout {
 	if sh.Batched() {
 		l.points += 2 // depth and leaf
 	}
-	l.rows = l.points + 64*sh.Blocks*(len(sh.Wires)+len(sh.Quotients))
+	l.rows = l.points + 64*sh.Blocks*len(sh.Committed())
 	l.h = l.rows
 	for range sh.Projected() {
 		l.h += 1 + int(proof[l.h])*protocol.Rows/8

@@ -11,7 +11,7 @@ import (
 
 // Report describes what was verified and with which soundness.
 type Report struct {
-	// Wires and Quotients count the committed polynomials, Identities the identities proved about
+	// Wires and Quotients count the projected polynomials, Identities the identities proved about
 	// them, and Combinations those that remain after combining.
 	Wires, Quotients, Identities, Combinations, Views, Claims int
 	// CommittedBits is the sum of the widths of the committed coefficients.
@@ -57,7 +57,7 @@ func newReport(sh *protocol.Shape, setup opening.Verifier, proofBytes, depth int
 		Combinations: len(sh.Combinations()), Views: len(s.Views), Claims: len(s.Claims),
 		ProofBytes: proofBytes, BatchTasks: 1 << depth, Setup: setup.Kind(),
 	}
-	for _, poly := range sh.Projected() {
+	for _, poly := range sh.Committed() {
 		r.CommittedBits += bits.Len64(uint64(s.Polys[poly].Bound)) + 1
 	}
 	r.Soundness = soundness(sh, depth)

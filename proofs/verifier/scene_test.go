@@ -37,7 +37,7 @@ func stage(
 	if batchPlace < 0 {
 		return run(seed)
 	}
-	o.Version = identity.Batched
+	o.Version = max(o.Version, batchVersion)
 	s := run(seed)
 	s.place, s.neighbour = batchPlace, run(seed+1000)
 	return s
@@ -45,6 +45,9 @@ func stage(
 
 // batchPlace is where scenes stand in a batch of two; -1 stands for proofs without one.
 var batchPlace = -1
+
+// batchVersion is the least version of the scenes in a batch.
+var batchVersion = identity.Batched
 
 // request is what a verifier checks against.
 func (s *scene) request() verifier.Request {

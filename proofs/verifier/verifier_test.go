@@ -46,8 +46,10 @@ func TestReference(t *testing.T) {
 			if each.random {
 				compiled = prooftest.Random(t, params, 3)
 			}
-			s := stage(t, compiled, setup, identity.Options{CommittedKeys: each.keys}, 1)
-			s.matchReference(t)
+			for _, version := range []identity.Version{1, identity.Summed} {
+				o := identity.Options{CommittedKeys: each.keys, Version: version}
+				stage(t, compiled, setup, o, 1).matchReference(t)
+			}
 		})
 	}
 }

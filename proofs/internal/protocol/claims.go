@@ -75,8 +75,9 @@ type Claim struct {
 	// Coefs have an entry for each committed polynomial of which something is claimed under
 	// the vector: few polynomials are seen under more than one.
 	Coefs []map[int]*fr.Element
-	// H are the coefficients of the blocks of the quotient by X^N+1, under the first view.
-	H      []fr.Element
+	// Field has the coefficients of the polynomials over the field, in the order of
+	// [Shape.OverField], under the first view and under the projection vector. Other vectors have none.
+	Field  [][]fr.Element
 	Target fr.Element
 }
 
@@ -97,7 +98,7 @@ func (sh *Shape) Claim(
 ) *Claim {
 	s := sh.System
 	c := &Claim{
-		Coefs: make([]map[int]*fr.Element, sh.Vectors), H: make([]fr.Element, s.HBlocks),
+		Coefs: make([]map[int]*fr.Element, sh.Vectors), Field: make([][]fr.Element, sh.Vectors),
 	}
 	for a := range c.Coefs {
 		c.Coefs[a] = make(map[int]*fr.Element)
@@ -146,7 +147,8 @@ func (sh *Shape) Claim(
 			c.add(views[f.Galois], f.Poly, &scalar)
 		}
 	}
-	sh.claimQuotients(c, ch, views[1])
+	c.Field[0] = make([]fr.Element, sh.OverField()) // The first view is 1.
+	sh.claimQuotients(c, ch.Delta)
 	sh.claimH(c, ch.Gamma)
 	sh.claimRest(c, ch, views, claims, rows)
 	return c
@@ -162,19 +164,32 @@ func (c *Claim) add(vector, poly int, coef *fr.Element) {
 	at.Add(at, coef)
 }
 
-// claimQuotients takes the quotients off: delta^j * Q * 2^(48 part).
-func (sh *Shape) claimQuotients(c *Claim, ch *Challenges, view int) {
+// QuotientWeights returns the weight of each quotient in the sum of all equations:
+// delta^j * Q * 2^(48 part).
+func (sh *Shape) QuotientWeights(delta fr.Element) []fr.Element {
+	s := sh.System
+	out := make([]fr.Element, len(sh.Quotients))
 	power := fr.One()
-	for _, e := range sh.System.Equations() {
+	for _, e := range s.Equations() {
 		for part, poly := range e.Quotient {
-			q := sh.System.Modulus(e.Rows)
+			q := s.Modulus(e.Rows)
 			q.Lsh(q, uint(part*identity.PartBits))
-			var w fr.Element
-			w.SetBigInt(q)
-			w.Mul(&w, &power).Neg(&w)
-			c.add(view, poly, &w)
+			w := &out[poly-s.Quotients]
+			w.SetBigInt(q).Mul(w, &power)
 		}
-		power.Mul(&power, &ch.Delta)
+		power.Mul(&power, &delta)
+	}
+	return out
+}
+
+// claimQuotients takes the weighted quotients off, or L, which is their sum.
+func (sh *Shape) claimQuotients(c *Claim, delta fr.Element) {
+	if sh.Summed() {
+		c.Field[0][sh.System.HBlocks].SetInt64(-1)
+		return
+	}
+	for i, w := range sh.QuotientWeights(delta) {
+		c.add(0, sh.Quotients[i], w.Neg(&w))
 	}
 }
 
@@ -186,8 +201,8 @@ func (sh *Shape) claimH(c *Claim, gamma fr.Element) {
 	var w fr.Element
 	w.Add(&block, &one)
 	w.Neg(&w)
-	for b := range c.H {
-		c.H[b] = w
+	for b := range sh.System.HBlocks {
+		c.Field[0][b] = w
 		w.Mul(&w, &block)
 	}
 }
@@ -207,9 +222,27 @@ func (sh *Shape) claimRest(
 		add(views[f.Galois], f.Poly, claims[i])
 	}
 	rhos := newRowWeights(ch.Rho)
-	for i, poly := range sh.Projected() {
+	for i, poly := range sh.Committed() {
 		add(sh.Vectors-1, poly, rhos.combine(&rows[i]))
 	}
+	if sh.Summed() {
+		sh.claimL(c, ch.Delta, power, rhos, rows[len(sh.Wires):])
+	}
+}
+
+// claimL adds, with a weight, that the projection of L is the weighted sum of the quotients'
+// projections. These were sent before delta, so only this claim ties them to the wires.
+func (sh *Shape) claimL(c *Claim, delta, weight fr.Element, rhos *rowWeights, rows [][Rows]Row) {
+	var sum fr.Element
+	for i, w := range sh.QuotientWeights(delta) {
+		value := rhos.combine(&rows[i])
+		sum.Add(&sum, value.Mul(&value, &w))
+	}
+
+	coefs := make([]fr.Element, sh.OverField())
+	coefs[sh.System.HBlocks] = weight
+	c.Field[sh.Vectors-1] = coefs
+	c.Target.Add(&c.Target, sum.Mul(&sum, &weight))
 }
 
 // CombineVectors returns the sum over vectors a and blocks b of eq[a*Blocks+b] times block b

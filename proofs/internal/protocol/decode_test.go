@@ -40,7 +40,7 @@ func anyProof(sh *protocol.Shape) *protocol.Proof {
 	for range sh.Wires {
 		p.Wires = append(p.Wires, points(sh.Blocks))
 	}
-	for range sh.Quotients {
+	for range sh.CommittedQuotients() {
 		p.Quotients = append(p.Quotients, points(sh.Blocks))
 	}
 	p.H = points(sh.HPoints())
@@ -81,7 +81,7 @@ func anyBatch(sh *protocol.Shape, points func(n int) []bn254.G1Affine) protocol.
 func TestDecode(t *testing.T) {
 	for _, size := range []int{4, 16, 32} {
 		for _, o := range []identity.Options{
-			{}, {CommittedKeys: true}, {Version: identity.Batched},
+			{}, {CommittedKeys: true}, {Version: identity.Batched}, {Version: identity.Summed},
 		} {
 			sh := smallShape(t, size, o)
 			p := anyProof(sh)
@@ -167,6 +167,7 @@ func FuzzDecode(f *testing.F) {
 	shapes := []*protocol.Shape{
 		smallShape(f, 4, identity.Options{}), smallShape(f, 32, identity.Options{CommittedKeys: true}),
 		smallShape(f, 4, identity.Options{Version: identity.Batched}),
+		smallShape(f, 4, identity.Options{Version: identity.Summed}),
 	}
 	for _, sh := range shapes {
 		data, err := anyProof(sh).Encode(sh)

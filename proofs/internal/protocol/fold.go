@@ -8,9 +8,9 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
 
-// Fold combines all commitments, those of keys, wires, quotients and H, to that of the vector which
-// is opened. eq are the weights of the sum-check. The weight of a point is the sum over the vectors
-// of the claim's coefficient and the sum-check's weight.
+// Fold combines all commitments, those of keys, wires, quotients, H and L, to that of the vector
+// which is opened. eq are the weights of the sum-check. The weight of a point is the sum over the
+// vectors of the claim's coefficient and the sum-check's weight.
 func (sh *Shape) Fold(
 	c *Claim, eq []fr.Element, keys [][]bn254.G1Affine, p *Proof,
 ) (bn254.G1Affine, error) {
@@ -28,7 +28,7 @@ func (sh *Shape) Fold(
 	for _, list := range []struct {
 		polys       []int
 		commitments [][]bn254.G1Affine
-	}{{sh.Keys, keys}, {sh.Wires, p.Wires}, {sh.Quotients, p.Quotients}} {
+	}{{sh.Keys, keys}, {sh.Wires, p.Wires}, {sh.CommittedQuotients(), p.Quotients}} {
 		for i, poly := range list.polys {
 			if w := weights[poly]; w != nil {
 				points = append(points, list.commitments[i]...)
@@ -36,12 +36,13 @@ func (sh *Shape) Fold(
 			}
 		}
 	}
-	for h := range c.H {
-		w := make([]fr.Element, sh.Blocks)
-		addWeighted(w, &c.H[h], eq) // the first view is 1
-		points = append(points, p.H[h*sh.Blocks:(h+1)*sh.Blocks]...)
-		scalars = append(scalars, w...)
+	overField := make([]fr.Element, sh.HPoints())
+	for a, coefs := range c.Field {
+		for i := range coefs {
+			addWeighted(overField[i*sh.Blocks:][:sh.Blocks], &coefs[i], eq[a*sh.Blocks:])
+		}
 	}
+	points, scalars = append(points, p.H...), append(scalars, overField...)
 	var out bn254.G1Affine
 	if _, err := out.MultiExp(points, scalars, ecc.MultiExpConfig{}); err != nil {
 		return out, fmt.Errorf("fold commitments: %w", err)

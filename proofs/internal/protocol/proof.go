@@ -24,11 +24,11 @@ type Row struct {
 
 // Proof is a proof in memory.
 type Proof struct {
-	// Wires and Quotients hold one point per block of each polynomial, in the Shape's order.
+	// Wires and Quotients hold one point per block of each committed polynomial, in order.
 	Wires, Quotients [][]bn254.G1Affine
 	// Projections hold the projections of wires, then of quotients.
 	Projections [][Rows]Row
-	// H holds the points of the quotient by X^N+1, block after block.
+	// H holds the points of the quotient by X^N+1, block after block, and then those of L.
 	H []bn254.G1Affine
 	// Claims are the values of the System's claims.
 	Claims []fr.Element
@@ -69,7 +69,7 @@ func (p *Proof) Encode(sh *Shape) ([]byte, error) {
 
 // check holds the lists to the shape.
 func (p *Proof) check(sh *Shape) error {
-	ok := len(p.Wires) == len(sh.Wires) && len(p.Quotients) == len(sh.Quotients) &&
+	ok := len(p.Wires) == len(sh.Wires) && len(p.Quotients) == len(sh.CommittedQuotients()) &&
 		len(p.Projections) == len(sh.Wires)+len(sh.Quotients) && len(p.H) == sh.HPoints() &&
 		len(p.Claims) == len(sh.System.Claims) && len(p.SumCheck) == sh.Rounds &&
 		len(p.Opening) == sh.OpeningBytes && p.Place.fits(sh)
@@ -116,7 +116,7 @@ func Decode(sh *Shape, data []byte) (*Proof, error) {
 	for range sh.Wires {
 		p.Wires = append(p.Wires, d.points(sh.Blocks))
 	}
-	for range sh.Quotients {
+	for range sh.CommittedQuotients() {
 		p.Quotients = append(p.Quotients, d.points(sh.Blocks))
 	}
 	for _, poly := range sh.Projected() {

@@ -365,7 +365,7 @@ func (m *messages) challenges(sh *protocol.Shape) []string {
 
 // TestSessionOrder: every challenge depends on every message before it and on none after.
 func TestSessionOrder(t *testing.T) {
-	for _, version := range []identity.Version{1, identity.Batched} {
+	for _, version := range identity.Versions() {
 		t.Run(version.String(), func(t *testing.T) { sessionOrder(t, version) })
 	}
 }
@@ -427,7 +427,7 @@ func sessionOrder(t *testing.T, version identity.Version) {
 
 // TestSessionItems: the items of the transcript are those that proofs/DESIGN.md lists.
 func TestSessionItems(t *testing.T) {
-	for _, version := range []identity.Version{1, identity.Batched} {
+	for _, version := range identity.Versions() {
 		t.Run(version.String(), func(t *testing.T) { sessionItems(t, version) })
 	}
 }

@@ -114,7 +114,7 @@ func (s *Session) Projections(rows [][Rows]Row) fr.Element {
 	return s.t.Scalar("delta")
 }
 
-// H absorbs the commitments of the quotient by X^N+1 and returns gamma.
+// H absorbs the commitments of the quotient by X^N+1, followed by those of L, and returns gamma.
 func (s *Session) H(points []bn254.G1Affine) fr.Element {
 	s.t.Append("H", appendPoints(nil, points))
 	return scalar(s.common("gamma"))

@@ -3,6 +3,7 @@ package protocol
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -31,8 +32,8 @@ type Shape struct {
 	// Size is the number of elements of an opened vector, Blocks the number of vectors that
 	// a polynomial takes, Degree its number of coefficients.
 	Size, Blocks, Degree int
-	// Keys, Wires and Quotients are the committed polynomials in order: keys that are
-	// committed, wires of the run, quotients.
+	// Keys, Wires and Quotients are polynomials in order: keys that are committed, wires of the run,
+	// quotients.
 	Keys, Wires, Quotients []int
 	// Vectors is the number of public vectors: the views and the projections.
 	Vectors int
@@ -74,8 +75,32 @@ func (sh *Shape) Projected() []int {
 	return append(append([]int(nil), sh.Wires...), sh.Quotients...)
 }
 
-// HPoints is the number of points of the quotient by X^N+1.
-func (sh *Shape) HPoints() int { return sh.System.HBlocks * sh.Blocks }
+// Summed reports whether the quotients have no commitments. One polynomial over the field then takes
+// their place: L, their sum with the weights of [Shape.QuotientWeights].
+func (sh *Shape) Summed() bool { return sh.System.Options.Version >= identity.Summed }
+
+// CommittedQuotients returns the quotients that have commitments.
+func (sh *Shape) CommittedQuotients() []int {
+	if sh.Summed() {
+		return nil
+	}
+	return sh.Quotients
+}
+
+// Committed returns the projected polynomials that have commitments, in order.
+func (sh *Shape) Committed() []int { return slices.Concat(sh.Wires, sh.CommittedQuotients()) }
+
+// OverField is the number of polynomials over the field: the blocks of H, the quotient by X^N+1, and
+// then L if the quotients are summed.
+func (sh *Shape) OverField() int {
+	if sh.Summed() {
+		return sh.System.HBlocks + 1
+	}
+	return sh.System.HBlocks
+}
+
+// HPoints is the number of points of the polynomials over the field.
+func (sh *Shape) HPoints() int { return sh.OverField() * sh.Blocks }
 
 // projectionBits bounds the width of a projection that can be accepted: one beyond
 // sqrt(337*N) times the bound.
@@ -95,7 +120,7 @@ func (sh *Shape) sizeMax() int {
 		size += 2 + (sh.Common()*DepthMax)*32 + (1+DepthMax)*productBytes
 	}
 	for _, p := range sh.Projected() {
-		size += sh.Blocks*pointBytes + 1 + Rows*sh.projectionBits(p)/8
+		size += 1 + Rows*sh.projectionBits(p)/8
 	}
-	return size
+	return size + len(sh.Committed())*sh.Blocks*pointBytes
 }
