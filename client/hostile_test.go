@@ -274,7 +274,7 @@ func TestLyingNode(t *testing.T) {
 func TestVagueBrain(t *testing.T) {
 	node := startNode(t)
 	node.Install(1, guest(t, hosttest.SquareManifest("square"), honest()))
-	for bits, vague := range map[int]bool{9: false, 30: true} {
+	for bits, vague := range map[int]bool{9: false, 40: true} {
 		m := hosttest.SquareManifest("square")
 		m.ToleranceBits = bits
 		module := guest(t, m, honest())

@@ -131,14 +131,23 @@ const (
 // These figures decide whether a Plan is admitted, so they never change for a released Plan. They
 // omit some errors; use [Compiled.Guarantee] to state the precision of a result.
 //
+// With [Compiled.Backward], Proven is that of Guarantee without the loss, and is frozen as well.
+//
 // With [Params.Bootstraps], both figures are the trivial bound that the modulus gives.
 //
 // It returns [ErrPlan] if the constants or their values are not the Plan's in number or shape, a
 // register of Unit does not exist, or a [Curve] is malformed. The Plan must be valid.
-func (c *Compiled) Noise() (Noise, error) {
-	found, err := c.cachedWalk(false)
+func (c *Compiled) Noise() (Noise, error) { return c.noise(nil) }
+
+// noise keeps what it finds out of constants, if it gets a map.
+func (c *Compiled) noise(constants map[int]constantSlots) (Noise, error) {
+	found, err := c.cachedWalk(constants, c.Backward)
 	if err != nil {
 		return Noise{}, err
+	}
+
+	if c.Backward {
+		return c.decodedNoise(found, 1, false), nil
 	}
 
 	return found.noise(), nil

@@ -19,23 +19,26 @@ const factorBits = 30
 // If no bound suffices, none is set, and the check reports the shortfall. The errors are those of
 // [Compiled.Noise].
 func (c *Compiled) BoundFactors(outputs []abi.Output, toleranceBits int) (err error) {
-	c.FactorMax, c.cache = 0, &noiseCache{walks: make(map[walkKey]*foundNoise)}
+	c.FactorMax = 0
+	if c.cache == nil {
+		c.cache = &noiseCache{walks: make(map[walkKey]*foundNoise)}
+	}
 	if toleranceBits == 0 || len(c.Factors) == 0 {
 		return nil
 	}
 	constants, passed := make(map[int]constantSlots), false
 	defer func() {
 		if err == nil && passed { // saves transforming the constants again in every verification
-			_, err = c.cachedWalkWith(constants, true)
+			_, err = c.cachedWalk(constants, true)
 		}
 	}()
 	enough := func(most int) (bool, error) {
 		c.FactorMax = most
-		found, err := c.cachedWalkWith(constants, false)
+		noise, err := c.noise(constants)
 		if err != nil {
 			return false, err
 		}
-		err = found.noise().Check(outputs, toleranceBits)
+		err = noise.Check(outputs, toleranceBits)
 		if err != nil && !errors.Is(err, ErrNoise) {
 			return false, err
 		}

@@ -69,12 +69,8 @@ func (c *Compiled) walkKey(strict bool) walkKey {
 	}
 }
 
-func (c *Compiled) cachedWalk(strict bool) (*foundNoise, error) {
-	return c.cachedWalkWith(nil, strict)
-}
-
-// cachedWalkWith keeps what it finds out of constants, if it gets a map.
-func (c *Compiled) cachedWalkWith(constants map[int]constantSlots, strict bool) (*foundNoise, error) {
+// cachedWalk keeps what it finds out of constants, if it gets a map.
+func (c *Compiled) cachedWalk(constants map[int]constantSlots, strict bool) (*foundNoise, error) {
 	if c.cache == nil {
 		return c.walk(constants, strict)
 	}
@@ -150,7 +146,7 @@ func (w *noiseWalk) output(out PlanOutput) outputBounds {
 		slot: slot.add(r.fresh.sqrt().mul(magOf(tailCoeffs, 0))),
 	}
 	if w.mean != nil {
-		o.means, o.places = []meanError{w.mean.output(out)}, w.mean.places
+		o.means, o.places = w.mean.output(out), w.mean.places
 	}
 
 	return o

@@ -3,16 +3,16 @@ package fhe
 import "fmt"
 
 // Guarantee bounds the distance between a decoded result and that of the recorded Program, for
-// inputs that [EvalWithin] and [Compiled.CheckLoss] accept. A decoded value is the mean of all slots
-// that repeat it with the output's period, so the bound is mostly far below that of
+// inputs that [EvalWithin] and [Compiled.CheckLoss] accept. A decoded value is the mean of all the
+// slots that repeat it with the output's period, so the bound is mostly far below that of
 // [Compiled.Noise], and does not hold for a single slot. It can also be above it, because it covers
 // the worst case of every encoding, the loss of lossy passes, and an output that wraps around the
 // modulus. An output that is not declared has the bound 1. The errors are those of Noise.
 func (c *Compiled) Guarantee() (Noise, error) { return c.GuaranteeOfCopies(1) }
 
 // GuaranteeOfCopies is [Compiled.Guarantee] for the mean of a question's results at several of the
-// Plan's [Compiled.Places]. The bound never grows with copies, and only the first call walks through
-// a compiler's Plan.
+// Plan's [Compiled.Places]. The bound never grows with copies, and only the first call walks
+// through a compiler's Plan.
 //
 // The client must put the same question into that many different places, whichever they are, decode
 // each output with its own period, and give these places equal weights before it rounds. The other
@@ -25,21 +25,27 @@ func (c *Compiled) GuaranteeOfCopies(copies int) (Noise, error) {
 		return Noise{}, fmt.Errorf("%w: %d copies of a question", ErrRange, copies)
 	}
 
-	found, err := c.cachedWalk(true)
+	found, err := c.cachedWalk(nil, true)
 	if err != nil {
 		return Noise{}, err
 	}
 
+	return c.decodedNoise(found, copies, true), nil
+}
+
+// decodedNoise returns the bounds of a strict walk on decoded values.
+func (c *Compiled) decodedNoise(found *foundNoise, copies int, withLoss bool) Noise {
 	n := found.noise()
 	for i, out := range c.Plan.Outputs {
-		o, bound := &n.Outputs[i], c.declaredBound(out.Name)
-
-		loss := mag{}
+		o, bound, loss := &n.Outputs[i], c.declaredBound(out.Name), mag{}
 		if c.Relaxed != nil {
 			loss = bound.shift(-c.LossBits)
-			o.HonestBits = min(o.HonestBits, loss.precision())
 		}
-		proven := found.outputs[i].decoded(copies).add(loss)
+
+		proven := found.outputs[i].decoded(copies)
+		if withLoss {
+			proven, o.HonestBits = proven.add(loss), min(o.HonestBits, loss.precision())
+		}
 
 		// A value that wraps at any place spoils all places, so copies do not help against that.
 		if c.Plan.mayWrap(out, bound.add(found.outputs[i].decoded(1).add(loss))) {
@@ -49,11 +55,11 @@ func (c *Compiled) GuaranteeOfCopies(copies int) (Noise, error) {
 		o.Proven, o.ProvenBits = proven.float(), proven.precision()
 	}
 
-	return n, nil
+	return n
 }
 
 // Tolerance returns the larger of [Compiled.Noise] and [Compiled.Guarantee] for each output. A
-// manifest's tolerance must satisfy both: nodes admit a Plan by the one, and clients state the other.
+// manifest's tolerance must satisfy both: nodes admit a Plan by one, and clients state the other.
 func (c *Compiled) Tolerance() (Noise, error) {
 	worst, err := c.Guarantee()
 	if err != nil {

@@ -127,6 +127,13 @@ func (a mag) less(b mag) bool {
 	}
 }
 
+func (a mag) larger(b mag) mag {
+	if a.less(b) {
+		return b
+	}
+	return a
+}
+
 // precision returns the largest k up to precisionMax with a <= 2^-k.
 func (a mag) precision() int {
 	if a.m == 0 {
@@ -206,9 +213,7 @@ func (p profile) turned(by int) profile {
 func (p profile) most(n int) mag {
 	out := mag{}
 	for _, a := range p[:min(n, len(p))] {
-		if out.less(a) {
-			out = a
-		}
+		out = out.larger(a)
 	}
 	return out
 }

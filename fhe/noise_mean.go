@@ -76,8 +76,20 @@ type meanWalk struct {
 	plan   *Plan
 	places int
 	regs   []splitError
-	// period is a number of elements after which all gains so far repeat.
+	// period is a number of elements after which all links so far repeat.
 	period int
+
+	// inputs and links are kept for the backward walk. entries and work count against its limits.
+	inputs  []inputError
+	links   []link
+	entries int
+	work    int64
+}
+
+// inputError bounds the error with which the client encrypts one ciphertext.
+type inputError struct {
+	reg   Reg
+	fixed profile
 }
 
 // newMeanWalk starts from the errors of the inputs. It returns nil unless the Plan has only slots.
@@ -91,6 +103,7 @@ func newMeanWalk(w *noiseWalk) *meanWalk {
 	for _, in := range plan.Inputs {
 		for r := in.Reg; r < in.Reg+Reg(in.Count); r++ {
 			m.regs[r] = splitError{fixed: w.regs[r].proven, room: uniform(mag{})}
+			m.inputs = append(m.inputs, inputError{reg: r, fixed: w.regs[r].proven})
 		}
 	}
 
@@ -101,7 +114,8 @@ func (p *Plan) hasOnlySlots() bool {
 	otherInput := func(in PlanInput) bool { return in.Packing != abi.PackSlots }
 	otherConstant := func(k PlanConstant) bool { return k.Arrangement != ArrangeSlots }
 
-	return !slices.ContainsFunc(p.Inputs, otherInput) && !slices.ContainsFunc(p.Constants, otherConstant)
+	return !slices.ContainsFunc(p.Inputs, otherInput) &&
+		!slices.ContainsFunc(p.Constants, otherConstant)
 }
 
 // places returns [Compiled.Places], or 1 if the Plan does not keep that many places apart.
@@ -128,7 +142,8 @@ func (w *noiseWalk) places() int {
 // step sets the register that a step makes.
 func (m *meanWalk) step(s Step, l link) {
 	l = l.ofElements(m.places)
-	m.period = max(m.period, len(l.a), len(l.b))
+	m.period = max(m.period, len(l.a), len(l.b), len(l.fixed))
+	m.record(l)
 
 	out := splitError{fixed: l.fixed, room: uniform(l.room)}.plus(m.regs[s.A], l.a)
 	if l.b != nil {
@@ -147,16 +162,18 @@ func (e splitError) plus(operand splitError, gain profile) splitError {
 	}
 }
 
-// output returns the bound for all values of an output's period.
-func (m *meanWalk) output(out PlanOutput) meanError {
-	e := m.regs[out.Reg]
-	share := m.share(max(m.period, out.Period/m.places))
+// output returns bounds that each hold for all values of an output's period.
+func (m *meanWalk) output(out PlanOutput) []meanError {
+	e, period := m.regs[out.Reg], max(m.period*m.places, out.Period)
 
-	return meanError{fixed: e.fixed.most(len(e.fixed)), room: e.room.most(len(e.room)).mul(share)}
-}
+	// A node can add this share of its room to the root mean square of the slots with that period.
+	share := magRatio(uint64(period), uint64(m.plan.Params.N())).sqrt()
+	forward := meanError{fixed: e.fixed.most(len(e.fixed)), room: e.room.most(len(e.room)).mul(share)}
 
-// share returns the part of its room that a node can add to the root mean square of the slots that
-// repeat one place of an element, if the elements have that period.
-func (m *meanWalk) share(period int) mag {
-	return magRatio(uint64(period*m.places), uint64(m.plan.Params.N())).sqrt()
+	backward, ok := m.backward(out)
+	if !ok {
+		return []meanError{forward}
+	}
+
+	return []meanError{forward, backward}
 }

@@ -27,16 +27,20 @@ func calcRules() *rules {
 // would tell something about a secret model.
 func (v Version) forManifest(m *abi.Manifest) Version {
 	one, many := v.one()
+	if one == VersionBackward { // The compiler gives that name only where a Plan needs it.
+		one = Version6
+	}
+
 	general := one == "" || slices.Contains(Versions(), one)
-	if !general || m.Answer.Errors == "" || m.IsSealed() {
-		return v
+	if general && m.Answer.Errors != "" && !m.IsSealed() {
+		one = VersionCalc
 	}
 
 	if many {
-		return VersionCalc.Many()
+		return one.Many()
 	}
 
-	return VersionCalc
+	return one
 }
 
 // frugalPlan returns the cheapest of three Plans: by the rules of [Version6], by the frugal rules,

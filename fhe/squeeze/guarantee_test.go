@@ -84,7 +84,7 @@ func TestGuaranteeCoversWrapping(t *testing.T) {
 
 // The guarantee of a shipped Brain gains on the bound that admits it, if its scores are means.
 func TestGuaranteeOfShippedBrains(t *testing.T) {
-	for name, gain := range map[string]int{"digits": 1, "medical": 4, "sentiment": 0} {
+	for name, gain := range map[string]int{"digits": 4, "medical": 6, "sentiment": 0} {
 		for _, b := range shippedBrain(t, squeeze.Version4, name) {
 			c := sure(squeeze.CompileWith(b.program, b.model, encode.New(), b.options))
 			got, want := sure(c.Guarantee()).Outputs[0], sure(c.Noise()).Outputs[0]

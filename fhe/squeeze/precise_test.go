@@ -176,6 +176,7 @@ func TestEncodingErrorsAreMeasured(t *testing.T) {
 		for l, limb := range c.Encoded[i].Limbs { // adds 2^-shift to every slot
 			limb[0] = (limb[0] + 1<<(k.Scale.Log2Floor()-shift)) % c.Plan.Params.Q(l)
 		}
+		c.Plan = new(*c.Plan) // The bounds of a Plan are cached.
 		noise, err := c.Noise()
 		if err != nil {
 			t.Fatal(err)
@@ -185,7 +186,7 @@ func TestEncodingErrorsAreMeasured(t *testing.T) {
 		}
 		c.Encoded[i] = original
 	}
-	c.Values = c.Values[1:]
+	c.Plan, c.Values = new(*c.Plan), c.Values[1:]
 	if _, err := c.Noise(); !errors.Is(err, fhe.ErrPlan) {
 		t.Errorf("values are missing: error %v", err)
 	}

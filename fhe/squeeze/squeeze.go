@@ -30,6 +30,8 @@ type Options struct {
 	// alone do not allow to prove it, the compiler finds the largest [fhe.Compiled.FactorMax] with
 	// which it is proven.
 	ToleranceBits int
+	// Backward lets [VersionBackward] admit a Plan that would otherwise miss ToleranceBits.
+	Backward bool
 	// Without lists passes to leave out; all of [Passes], and no Loss, give the baseline that
 	// savings are measured against.
 	Without []Pass
@@ -62,6 +64,7 @@ func (v Version) OptionsFor(m *abi.Manifest, args abi.Args) Options {
 	o := Options{
 		Version: v, Outputs: m.OutputsFor(args), RotationKeysMax: m.RotationKeysMax,
 		ToleranceBits: m.ToleranceBits,
+		Backward:      m.ToleranceBits > 0 && !m.NeedsRerun() && !m.IsSealed(),
 	}
 	r, err := v.rules()
 	if m.LossBits == 0 || err != nil { // the compiler refuses an unknown version
@@ -132,7 +135,7 @@ func CompileWith(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder, op
 	if opts.Loss != nil {
 		c.LossBits = opts.Loss.Bits
 	}
-	if err := c.BoundFactors(opts.Outputs, opts.ToleranceBits); err != nil {
+	if err := boundNoise(c, opts); err != nil {
 		return nil, fmt.Errorf("compile Program: %w", err)
 	}
 	return c, nil

@@ -170,7 +170,7 @@ func (v Version) rules() (*rules, error) {
 		return forestRules(), nil
 	}
 	one, many := v.one()
-	list := append(all(), calcRules())
+	list := append(all(), calcRules(), backwardRules())
 	i := slices.IndexFunc(list, func(r *rules) bool { return r.version == one })
 	if i < 0 {
 		return nil, fmt.Errorf("%w: %.80q; this binary supports %v", ErrVersion, v, Versions())

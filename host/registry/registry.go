@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -133,7 +134,7 @@ type Checked struct {
 // Errors wrap one of this package's, abi.ErrModule, abi.ErrManifest, an error of Blobs, or
 // the context's.
 func (r *Registry) Check(ctx context.Context, module abi.Digest) (*Checked, error) {
-	return r.check(ctx, module, r.cfg.Versions[:1])
+	return r.check(ctx, module, r.cfg.Versions[:1], math.MaxInt)
 }
 
 // CheckAt is [Registry.Check] for a cluster of a level: it compiles with all versions that may be
@@ -147,11 +148,11 @@ func (r *Registry) CheckAt(ctx context.Context, module abi.Digest, level int) (*
 			ErrVersion, r.cfg.Versions, level, squeeze.VersionsAt(level))
 	}
 	many := slices.DeleteFunc(squeeze.ManyAt(level), lacks)
-	return r.check(ctx, module, append(many, versions...))
+	return r.check(ctx, module, append(many, versions...), level)
 }
 
 func (r *Registry) check(
-	ctx context.Context, module abi.Digest, versions []squeeze.Version,
+	ctx context.Context, module abi.Digest, versions []squeeze.Version, level int,
 ) (*Checked, error) {
 	select {
 	case r.checks <- struct{}{}:
@@ -171,7 +172,7 @@ func (r *Registry) check(
 		return c, nil
 	}
 	for _, args := range c.Manifest.Combinations() {
-		list, err := r.variants(ctx, m, args, versions)
+		list, err := r.variants(ctx, m, args, versions, level)
 		if err == nil {
 			err = r.again(ctx, m, list[0])
 		}
@@ -186,7 +187,7 @@ func (r *Registry) check(
 // variants returns the Plans that some versions make of a combination, those of the last one first,
 // or an error if none makes one for a single question.
 func (r *Registry) variants(
-	ctx context.Context, m *loaded, args abi.Args, versions []squeeze.Version,
+	ctx context.Context, m *loaded, args abi.Args, versions []squeeze.Version, level int,
 ) ([]*Variant, error) {
 	rec, err := r.record(ctx, m, args)
 	if err != nil {
@@ -203,7 +204,7 @@ func (r *Registry) variants(
 		}
 		tried[version.For(rec.prog)] = true
 		var v *Variant
-		if v, err = r.checked(ctx, rec, version); ctx.Err() != nil {
+		if v, err = r.checked(ctx, rec, version, level); ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		if err != nil || slices.ContainsFunc(list, func(have *Variant) bool {
@@ -215,6 +216,7 @@ func (r *Registry) variants(
 		light.Compiled = &fhe.Compiled{
 			Plan: v.Compiled.Plan, Squeezer: v.Compiled.Squeezer, Unit: v.Compiled.Unit,
 			Factors: v.Compiled.Factors, FactorMax: v.Compiled.FactorMax,
+			Backward: v.Compiled.Backward,
 		}
 		list = append(list, &light)
 	}
@@ -227,7 +229,7 @@ func (r *Registry) variants(
 // checked returns what a version makes of a combination if it is precise enough to be registered,
 // and keeps it for the tasks to come.
 func (r *Registry) checked(
-	ctx context.Context, rec *recorded, version squeeze.Version,
+	ctx context.Context, rec *recorded, version squeeze.Version, level int,
 ) (*Variant, error) {
 	var v *Variant
 	var size int64
@@ -252,6 +254,10 @@ func (r *Registry) checked(
 	m := rec.guest.Manifest()
 	if err := v.Noise.Check(m.OutputsFor(v.Args), m.ToleranceBits); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoise, err)
+	}
+	if need := squeeze.PlanLevel(v.Compiled); need > level {
+		return nil, fmt.Errorf("%w: its tolerance_bits require cluster level %d, but this cluster has "+
+			"level %d: an admin can raise it with `cerberus cluster upgrade`", ErrNoise, need, level)
 	}
 	return v, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -13,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 // memory is a blob store in memory.
@@ -200,6 +202,30 @@ func TestCheckForManyQuestions(t *testing.T) {
 	v, err := newRegistry(t, m, nil).Variant(t.Context(), d, many.Args, many.PlanDigest)
 	if err != nil || v.Compiled.Squeezer != many.Compiled.Squeezer {
 		t.Errorf("the Plan is not found: %v", err)
+	}
+}
+
+// Members of an earlier level would refuse a tolerance that only the backward walk proves, or name
+// another compiler in their proofs. A cached Plan must not get past that.
+func TestBackwardBoundsNeedTheirLevel(t *testing.T) {
+	m, manifest := memory{}, hosttest.SquareManifest("precise")
+	manifest.ToleranceBits = 27
+	d := m.put(hosttest.Attach(t, hosttest.SquareCode(), manifest))
+	r := newRegistry(t, m, nil)
+
+	for range 2 {
+		_, err := r.CheckAt(t.Context(), d, level.BackwardBounds-1)
+		if !errors.Is(err, registry.ErrNoise) || !strings.Contains(err.Error(), "cluster level 9") {
+			t.Fatalf("the level before: %v", err)
+		}
+
+		checked, err := r.CheckAt(t.Context(), d, level.BackwardBounds)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if have := checked.Variants[0].Compiled.Squeezer; have != string(squeeze.VersionBackward) {
+			t.Errorf("the Plan is of %s", have)
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
@@ -25,7 +26,15 @@ type paramsSearch struct {
 	params string
 	// module is the compiled code, which does not depend on the set.
 	module []byte
+	// backward allows Plans of [squeeze.VersionBackward], which fewer clusters and clients can use.
+	backward bool
 }
+
+// backwardNote describes a Plan of [squeeze.VersionBackward].
+const backwardNote = "only the compiler " + string(squeeze.VersionBackward) + " proves its " +
+	"tolerance_bits, so it needs cluster level 9 and clients that have this compiler"
+
+var errBackward = fmt.Errorf("%w: %s", fhe.ErrNoise, backwardNote)
 
 // firstMember matches the start of a JSON object that is not empty.
 var firstMember = regexp.MustCompile(`^\s*\{\s*"`)
@@ -59,9 +68,8 @@ func buildSmallest(ctx context.Context, o BuildOptions, path string) (*Built, er
 	for _, params := range generalParams() {
 		o.Progress("trying " + params)
 		o.search.params = params
-		built, err := build(ctx, o, path)
+		built, err := buildChosen(ctx, o, path, failures)
 		if err == nil {
-			built.Notes = slices.Insert(built.Notes, 0, choiceNote(params, failures))
 			return built, nil
 		}
 
@@ -72,9 +80,29 @@ func buildSmallest(ctx context.Context, o BuildOptions, path string) (*Built, er
 		failures = append(failures, failure)
 	}
 
+	for i, f := range failures {
+		if errors.Is(f.err, errBackward) {
+			o.search.params, o.search.backward = f.params, true
+			return buildChosen(ctx, o, path, failures[:i])
+		}
+	}
+
 	best := mostPromising(failures)
 	return nil, fmt.Errorf("%s has no params, and no parameter set passes; with %s: %w",
 		filepath.Base(path), best.params, best.err)
+}
+
+// buildChosen builds with the set that is being tried, after the smaller ones have failed.
+func buildChosen(
+	ctx context.Context, o BuildOptions, path string, failures []paramsFailure,
+) (*Built, error) {
+	built, err := build(ctx, o, path)
+	if err != nil {
+		return nil, err
+	}
+
+	built.Notes = slices.Insert(built.Notes, 0, choiceNote(o.search.params, failures))
+	return built, nil
 }
 
 // choiceNote names the chosen set, and says what a smaller and cheaper one would take.

@@ -64,6 +64,20 @@ func TestNoParamsPass(t *testing.T) {
 	}
 }
 
+// The newest compiler is chosen only after every set has failed without it.
+func TestBackwardBoundIsChosenLast(t *testing.T) {
+	slowtest.Only(t)
+	dir := squarings(t, "3")
+	rewrite(t, dir, toolchain.ManifestFile, `"tolerance_bits": 8`, `"tolerance_bits": 17`)
+
+	var tried []string
+	built := must(toolchain.Build(t.Context(), toolchain.BuildOptions{
+		Dir: dir, Out: t.TempDir(), Progress: func(step string) { tried = append(tried, step) },
+	}))
+	wantText(t, tried, "trying ckks-16")
+	wantText(t, built.Notes, "chose ckks-13", "needs cluster level 9")
+}
+
 // A small, sparse constant can vanish in its encoding. Only the guarantee of a proof counts that.
 func TestChosenParamsKeepTheGuarantee(t *testing.T) {
 	slowtest.Only(t)

@@ -70,10 +70,10 @@ func record(
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	programs, plans, err := compileAll(found, model, b, kinds, o.search != nil)
+	programs, plans, err := compileAll(found, model, b, kinds, o.search)
 	if errors.Is(err, fhe.ErrRange) && fitScales(found, model, b) {
 		if file, found, err = infer(ctx, sandbox, code, texts, b.Manifest); err == nil {
-			programs, plans, err = compileAll(found, model, b, kinds, o.search != nil)
+			programs, plans, err = compileAll(found, model, b, kinds, o.search)
 		}
 		if errors.Is(err, fhe.ErrNoise) {
 			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
@@ -143,15 +143,15 @@ func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []record
 }
 
 // compileAll compiles each Program to each kind of Plan, and returns those of a sealed Brain.
-// A BuiltProgram describes the first Plan. choosing is set while the build tries parameter sets.
+// A BuiltProgram describes the first Plan. search is set while the build tries parameter sets.
 func compileAll(
-	found []recorded, model fhe.Model, b *brainsrc.Brain, kinds []sealing.Kind, choosing bool,
+	found []recorded, model fhe.Model, b *brainsrc.Brain, kinds []sealing.Kind, search *paramsSearch,
 ) (programs []BuiltProgram, plans []*sealing.Plan, err error) {
 	for _, r := range found {
 		for i, kind := range kinds {
 			compiled, f, err := compileOne(r, model, b.Manifest, kind)
 			if err == nil && kind == sealing.Row && !compiled.Plan.Params.Forests() {
-				err = checkTolerance(r, compiled, b, choosing)
+				err = checkTolerance(r, compiled, b, search)
 			}
 			if err != nil {
 				return nil, nil, err
@@ -198,12 +198,23 @@ func compileOne(
 // checkTolerance checks a Plan for one row against the manifest's tolerance. A missing tolerance
 // only adds a note: a node rejects such a module, but it can still be measured. A set that the
 // build is choosing must pass in any case, also with the guarantee of a proof.
-func checkTolerance(r recorded, compiled *fhe.Compiled, b *brainsrc.Brain, choosing bool) error {
-	m := b.Manifest
+func checkTolerance(
+	r recorded, compiled *fhe.Compiled, b *brainsrc.Brain, search *paramsSearch,
+) error {
+	m, choosing := b.Manifest, search != nil
 	err := checkPrecision(compiled, m, r.args)
 	if choosing {
 		// This error names a tolerance that passes both checks.
 		err = cmp.Or(checkGuarantee(compiled, m, r.args), err)
+	}
+
+	if err == nil && compiled.Backward {
+		if choosing && !search.backward {
+			return errBackward
+		}
+		if !slices.Contains(b.Notes, backwardNote) {
+			b.Notes = append(b.Notes, backwardNote)
+		}
 	}
 
 	if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 && !choosing {

@@ -1,0 +1,55 @@
+package squeeze
+
+import (
+	"errors"
+
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/level"
+)
+
+// VersionBackward makes the Plans of [Version6] and [VersionCalc], and admits them by the bound on
+// a decoded value: see [fhe.Compiled.Backward]. It is only the name of Plans that miss their
+// manifest's tolerance without it, so programs that lack it can still use all others. A later
+// version that changes Plans needs another such name.
+const VersionBackward Version = "cerberus-squeeze/11-backward"
+
+func backwardRules() *rules {
+	r := rules6()
+	r.version, r.level = VersionBackward, level.BackwardBounds
+
+	return r
+}
+
+// PlanLevel returns the lowest cluster level at which nodes admit a Plan by its noise.
+func PlanLevel(c *fhe.Compiled) int {
+	if c.Backward {
+		return level.BackwardBounds
+	}
+
+	return 0
+}
+
+// boundNoise bounds the factors of a Plan, and passes it to [VersionBackward] if it needs that.
+// Whether the Plan then meets its tolerance is left to the caller.
+func boundNoise(c *fhe.Compiled, opts Options) error {
+	err := c.BoundFactors(opts.Outputs, opts.ToleranceBits)
+	if err != nil || !opts.Backward {
+		return err
+	}
+
+	noise, err := c.Noise()
+	if err != nil {
+		return err
+	}
+	if !errors.Is(noise.Check(opts.Outputs, opts.ToleranceBits), fhe.ErrNoise) {
+		return nil
+	}
+
+	name := VersionBackward
+	if Version(c.Squeezer).IsMany() {
+		name = name.Many()
+	}
+	c.Squeezer, c.Backward = string(name), true
+
+	return c.BoundFactors(opts.Outputs, opts.ToleranceBits)
+}
