@@ -84,3 +84,13 @@ func ValidName(s string) bool {
 	}
 	return true
 }
+
+// Match reports whether the arguments have all the values of a condition, such as [Input.When].
+func (a Args) Match(when map[string]string) bool {
+	for name, want := range when {
+		if got, ok := a.Get(name); !ok || got != want {
+			return false
+		}
+	}
+	return true
+}

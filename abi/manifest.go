@@ -295,7 +295,7 @@ const (
 func (m *Manifest) InputsFor(args Args) []Input {
 	var out []Input
 	for _, in := range m.Inputs {
-		if matches(in.When, args) {
+		if args.Match(in.When) {
 			out = append(out, in)
 		}
 	}
@@ -306,7 +306,7 @@ func (m *Manifest) InputsFor(args Args) []Input {
 func (m *Manifest) OutputsFor(args Args) []Output {
 	var out []Output
 	for _, o := range m.Outputs {
-		if matches(o.When, args) {
+		if args.Match(o.When) {
 			out = append(out, o)
 		}
 	}
@@ -376,13 +376,4 @@ func (m *Manifest) Combinations() []Args {
 		out = next
 	}
 	return out
-}
-
-func matches(when map[string]string, args Args) bool {
-	for name, want := range when {
-		if got, ok := args.Get(name); !ok || got != want {
-			return false
-		}
-	}
-	return true
 }

@@ -62,8 +62,8 @@ type Result struct {
 	// Work is the cost of the Plan in modular multiplications, as counted by this client. One FHE
 	// step is squeeze.StepWork multiplications.
 	Work int64 `json:"work"`
-	// Place is the zero-based position of the question in the vectors of a task that answered
-	// several; see [Brain.AskMany].
+	// Place is the zero-based position of the question among those of a task that answered several;
+	// see [Brain.AskMany].
 	Place int `json:"place,omitempty"`
 	// Vector is the answer of a language Brain with the task embed.
 	Vector []float32 `json:"vector,omitempty"`

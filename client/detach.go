@@ -67,7 +67,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	}
 	ctx, end := transport.TraceQuestion(b.withLongTask(ctx, enc.plan), "submit")
 	defer end()
-	s, sent := &sending{encoded: enc, detached: true, single: true, rows: 1}, new(Result)
+	s, sent := &sending{encoded: enc, detached: true, rows: 1}, new(Result)
 	defer b.releaseKey(ctx, s)
 
 	task, err := b.send(ctx, s, new(base.StartStopwatch(b.client.conn.Now)), sent, func() {})

@@ -41,19 +41,20 @@ var ErrRoom = errors.New("too many requests for one task")
 
 // Places returns how many requests [Brain.AskMany] accepts with the same public arguments as the
 // given request. A task has no more scores than its key may open, which is an eighth of the key's
-// degree. The result is 1 for a Brain that answers one at a time: its vectors leave no room for
-// another question, or it was registered before there were Plans for many.
+// degree. If the Brain limits its error, each request takes as much room as that needs. The result
+// is 1 for a Brain that answers one at a time: its vectors or its limit leave no room for another
+// question, or it was registered before there were Plans for many.
 func (b *Brain) Places(ctx context.Context, request []byte) (_ int, err error) {
 	defer b.client.conn.Closing(ctx, &err)
 	_, args, err := b.parse(request)
 	if err != nil {
 		return 0, err
 	}
-	d, err := b.deriveMany(ctx, args)
+	layout, err := b.tableLayout(ctx, args)
 	if err != nil {
 		return 0, err
 	}
-	return b.places(d, args), nil
+	return layout.Rows(), nil
 }
 
 // deriveMany returns the Plan for many questions, or that for one if the Brain has no other.
@@ -78,9 +79,6 @@ func (b *Brain) deriveMany(ctx context.Context, args abi.Args) (*derived, error)
 	}
 	return many, err
 }
-
-// places returns how many questions the Plan answers at once.
-func (d *derived) places() int { return d.layout().Rows }
 
 // layout returns the arrangement of several questions in the Plan's vectors.
 func (d *derived) layout() squeeze.Block {
@@ -110,7 +108,17 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 	if err != nil {
 		return nil, err
 	}
-	task, err := b.runTask(ctx, parsed, args, taskOptions{many: true})
+
+	layout, err := b.tableLayout(ctx, args)
+	if err != nil {
+		return nil, err
+	}
+	if len(requests) > layout.Rows() {
+		return nil, fmt.Errorf("%w: %w: %d were given, Brain %s takes %d", ErrUsage, ErrRoom,
+			len(requests), b.name, layout.Rows())
+	}
+
+	task, err := b.runTask(ctx, parsed, args, taskOptions{copies: copiesOf(layout)})
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +141,7 @@ func (b *Brain) decryptPlaces(
 		return b.decryptSideBySide(ctx, d, k, outputs)
 	}
 	values, err := b.decrypt(ctx, d.plan, k, outputs)
-	parts := make([]scores, d.places())
+	parts := make([]scores, d.layout().Rows)
 	for place := range parts {
 		parts[place] = make(scores, len(values))
 		for name, v := range values {

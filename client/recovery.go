@@ -15,7 +15,7 @@ import (
 func (b *Brain) recoverable(ctx context.Context, s *sending, id abi.TaskID) context.Context {
 	return retry.WithAdvice(ctx, sync.OnceValue(func() string {
 		const submitted = "the task may be running, and may be charged: "
-		if s.single && !b.rerunNeedsRequest() && !b.outsource && !s.retired {
+		if s.copies == 0 && !b.rerunNeedsRequest() && !b.outsource && !s.retired {
 			s.detached = true
 			if b.keepReceipt(context.WithoutCancel(ctx), s, id) == nil {
 				return fmt.Sprintf(submitted+"`cerberus tasks result %s` fetches its answer", id)

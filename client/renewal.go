@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/keyring"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // A rounded score can still tell two bits about its key. The stored key of a public Brain is
@@ -26,27 +27,8 @@ const unprovenLinger = time.Minute
 
 const journalKeyLabel = "cerberus client task key wrap v1"
 
-// keyScoresMax returns the number of rounded scores that a renewed key may open. A row with more
-// has a key of its own, so its scores can expose no other row.
-func keyScoresMax(p *fhe.Params) int { return p.N() / 8 }
-
-// scoresPerRow returns the number of decrypted values that decode can read.
 func (b *Brain) scoresPerRow(args abi.Args) int {
-	n := 0
-	for _, output := range b.manifest.OutputsFor(args) {
-		n += output.Length
-	}
-	return n
-}
-
-// places returns the number of questions that a new task of a Plan may answer.
-func (b *Brain) places(d *derived, args abi.Args) int {
-	if !b.roundsScores() {
-		return d.places()
-	}
-
-	rows := keyScoresMax(d.plan.Params) / b.scoresPerRow(args)
-	return min(d.places(), max(rows, 1))
+	return stated.ScoresPerRow(b.manifest.OutputsFor(args))
 }
 
 // ring returns the renewed keys for a Plan.
@@ -57,7 +39,7 @@ func (b *Brain) ring(plan *fhe.Plan) *keyring.Ring {
 		root.Linger = unprovenLinger
 	}
 
-	limit := keyScoresMax(plan.Params)
+	limit := stated.KeyScoresMax(plan.Params)
 	if root.Need.IsEmpty() || needsUnknownKey(plan) { // Without evaluation keys, a key costs nothing.
 		limit = 1
 	}
@@ -139,11 +121,15 @@ func (b *Brain) resumeKey(ctx context.Context, s *sending, wrapped abi.Digest) e
 // wrapSeed encrypts or decrypts the seed of a task's key for its journal entry.
 //
 // The key's count covers only this task's rows. Other rows therefore decrypt an unrelated seed, and
-// so get a key of their own.
+// so get a key of their own. So do other copies, with which the same outputs would give new scores.
 func (b *Brain) wrapSeed(ctx context.Context, s *sending, seed abi.Digest) (abi.Digest, error) {
 	rows := binary.LittleEndian.AppendUint64(nil, uint64(s.rows))
 	for _, in := range s.plan.Inputs {
 		rows = appendFloats(rows, s.encoded.inputs[in.Name])
+	}
+
+	if s.copies > 1 {
+		rows = binary.LittleEndian.AppendUint64(rows, uint64(s.copies))
 	}
 
 	pad, err := b.client.keyring.WrappingKey(ctx, s.key, journalKeyLabel, s.nonce, s.digest[:], rows)

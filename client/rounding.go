@@ -35,8 +35,8 @@ func (b *Brain) roundsScores() bool {
 	return b.sealed == nil && b.language == nil && !b.manifest.Bootstraps() && !b.client.exactScores
 }
 
-// grids returns the grids of a Plan, or nil if the Brain does not round. They are cached, because
-// they need the Plan's encoded constants.
+// grids returns the grids for the new tasks of a Plan, or nil if the Brain does not round. They are
+// cached, because they need the Plan's encoded constants.
 func (b *Brain) grids(ctx context.Context, d *derived, args abi.Args) (*stated.Grids, error) {
 	if g := d.grids.Load(); g != nil || !b.roundsScores() {
 		return g, nil
@@ -50,16 +50,10 @@ func (b *Brain) grids(ctx context.Context, d *derived, args abi.Args) (*stated.G
 		return g, nil
 	}
 
-	compiled, err := b.constants(ctx, args, d)
-	if err != nil {
+	if g, err = b.findGrids(ctx, d, args, 0); err != nil {
 		return nil, err
 	}
-	noise, err := compiled.Guarantee()
-	if err != nil {
-		return nil, fmt.Errorf("%w: bound the error of Brain %s: %w", ErrRefused, b.name, err)
-	}
 
-	g = stated.GridsOf(b.manifest, b.manifest.OutputsFor(args), noise)
 	if text, err := json.Marshal(g); err == nil {
 		_ = b.client.conn.Store.Write(name, text) // The next process can compute them again.
 	}
@@ -67,14 +61,47 @@ func (b *Brain) grids(ctx context.Context, d *derived, args abi.Args) (*stated.G
 	return g, nil
 }
 
-// coversOutputs reports whether cached grids have a step for each output of a Plan.
+// gridsOfCopies is [Brain.grids] for a task that may have been begun with other copies.
+func (b *Brain) gridsOfCopies(
+	ctx context.Context, d *derived, args abi.Args, copies int,
+) (*stated.Grids, error) {
+	g, err := b.grids(ctx, d, args)
+	if g == nil || g.Copies == copies {
+		return g, err
+	}
+	return b.findGrids(ctx, d, args, copies)
+}
+
+// findGrids computes the grids for a number of copies. 0 stands for those that the Brain needs.
+func (b *Brain) findGrids(
+	ctx context.Context, d *derived, args abi.Args, copies int,
+) (g *stated.Grids, err error) {
+	compiled, err := b.constants(ctx, args, d)
+	if err != nil {
+		return nil, err
+	}
+
+	layout := stated.Layout{Copies: max(copies, 1)}
+	if limits := b.limitsOf(d, args); copies == 0 && limits != nil {
+		layout, err = stated.Within(limits, b.manifest, args, compiled)
+	}
+	if err == nil {
+		g, err = stated.GridsOfCopies(b.manifest, b.manifest.OutputsFor(args), compiled, layout.Copies)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: bound the error of Brain %s: %w", ErrRefused, b.name, err)
+	}
+	return g, nil
+}
+
+// coversOutputs reports whether cached grids fit a Plan, and have a step for each of its outputs.
 func coversOutputs(g *stated.Grids, d *derived) bool {
 	for _, o := range d.plan.Outputs {
 		if honest := g.Honest[o.Name]; honest <= 0 || honest > g.Proven[o.Name] {
 			return false
 		}
 	}
-	return true
+	return g.Copies >= 1 && g.Copies <= d.layout().Rows
 }
 
 // provesCoarsely reports whether the proven bound is too coarse to round to. It only selects the

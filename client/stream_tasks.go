@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/client/internal/voucher"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // tasksAtOnce is the number of a table's tasks that are under way at once.
@@ -43,10 +44,13 @@ func (*publicStream) pause(context.Context) {}
 
 func (p *publicStream) lookahead(ctx context.Context, first *streamRow) (int, error) {
 	layout, err := p.layout(ctx, first)
-	if p.journal != nil { // The tasks of earlier releases filled all places.
-		return layout.room, err
+	if err != nil {
+		return 0, err
 	}
-	return layout.places, err
+	if p.journal != nil { // The tasks of earlier releases filled all places.
+		return layout.Places, nil
+	}
+	return layout.Rows(), nil
 }
 
 func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int, job, error) {
@@ -63,7 +67,7 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 
 	entry, n, found := p.journal.Find(len(rows), func(i int) int { return rows[i].index })
 	if !found {
-		n = min(n, layout.places)
+		n = min(n, layout.Rows())
 	}
 
 	return n, func(ctx context.Context) ([]part, error) {
@@ -79,27 +83,16 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 	}, nil
 }
 
-// A taskLayout says how the rows with some public arguments share tasks.
-type taskLayout struct {
-	// room is the number of places in the Plan, and places the number that a new task may fill.
-	room, places int
-}
-
-func (p *publicStream) layout(ctx context.Context, first *streamRow) (taskLayout, error) {
+func (p *publicStream) layout(ctx context.Context, first *streamRow) (stated.Layout, error) {
 	if !p.together {
-		return taskLayout{room: 1, places: 1}, nil
+		return stated.Layout{Places: 1, Copies: 1, RowsMax: 1}, nil
 	}
-
-	d, err := p.brain.deriveMany(ctx, first.args)
-	if err != nil {
-		return taskLayout{}, err
-	}
-	return taskLayout{room: d.places(), places: p.brain.places(d, first.args)}, nil
+	return p.brain.tableLayout(ctx, first.args)
 }
 
 // run resumes the task of a journal entry that was found, or else has new tasks answer the rows.
 func (p *publicStream) run(
-	ctx context.Context, rows []*streamRow, layout taskLayout, entry journal.Entry, found bool,
+	ctx context.Context, rows []*streamRow, layout stated.Layout, entry journal.Entry, found bool,
 ) ([]part, error) {
 	b, first := p.payingFor(rows), rows[0]
 	if reason := p.cannotResume(entry, layout); found && reason != "" {
@@ -116,7 +109,8 @@ func (p *publicStream) run(
 		}
 
 		// A recorded task that has failed or was canceled stays so, and was refunded.
-		o := taskOptions{many: layout.room > 1, journaled: journaled{entry: entry, resumed: true}}
+		o := taskOptions{journaled: journaled{entry: entry, resumed: true}}
+		o.copies = copiesOf(recordedLayout(entry, layout))
 		answers, err := p.runTask(ctx, resumed, rows, layout, o)
 		if !errors.As(err, new(endedError)) {
 			return partsOf(answers, err)
@@ -124,7 +118,7 @@ func (p *publicStream) run(
 	}
 
 	var parts []part
-	for chunk := range slices.Chunk(rows, layout.places) {
+	for chunk := range slices.Chunk(rows, layout.Rows()) {
 		answers, err := p.runNew(ctx, b, chunk, layout, entry)
 		if err != nil {
 			return nil, err
@@ -145,13 +139,13 @@ func partsOf(one part, err error) ([]part, error) {
 
 // runNew has a new task answer some rows. Its journal entry replaces old.
 func (p *publicStream) runNew(
-	ctx context.Context, b *Brain, rows []*streamRow, layout taskLayout, old journal.Entry,
+	ctx context.Context, b *Brain, rows []*streamRow, layout stated.Layout, old journal.Entry,
 ) (part, error) {
 	index := rows[0].index
-	o := taskOptions{many: layout.room > 1}
+	o := taskOptions{copies: copiesOf(layout)}
 	o.entry = journal.Entry{
 		Size: len(rows), Store: p.store, Price: b.price, Lost: old.Lost, LostPrice: old.LostPrice,
-		Unchecked: b.attest.unchecked(),
+		Unchecked: b.attest.unchecked(), Copies: layout.Copies,
 	}
 	if err := p.journal.SetNonce(index, &o.entry); err != nil {
 		return nil, err
@@ -165,7 +159,7 @@ func (p *publicStream) runNew(
 
 // runTask runs and settles one task, and returns the part that opens it.
 func (p *publicStream) runTask(
-	ctx context.Context, b *Brain, rows []*streamRow, layout taskLayout, o taskOptions,
+	ctx context.Context, b *Brain, rows []*streamRow, layout stated.Layout, o taskOptions,
 ) (part, error) {
 	task, err := b.runTask(ctx, requestsOf(rows), rows[0].args, o)
 	if err != nil {
@@ -177,23 +171,35 @@ func (p *publicStream) runTask(
 		task.Price = (voucher.Amount(task.Price) + o.entry.LostPrice).String()
 	}
 
-	p.confirm(ctx, rows[0].index, layout.room, task.sent.unconfirmed)
+	p.confirm(ctx, rows[0].index, layout.Places, task.sent.unconfirmed)
 	return func(ctx context.Context) ([]RowAnswer, error) { return p.open(ctx, task) }, nil
 }
 
 // cannotResume returns why the rows of a journal entry need a new task, or "".
-func (p *publicStream) cannotResume(entry journal.Entry, layout taskLayout) string {
+func (p *publicStream) cannotResume(entry journal.Entry, layout stated.Layout) string {
+	recorded := recordedLayout(entry, layout)
+
 	switch {
 	case entry.Store != p.store:
 		return "the key of their task is in another --home"
 	case entry.Unchecked && !p.brain.attest.unchecked():
 		// Others may write to the journal, so it must not move checked rows to the unchecked key.
 		return "they were asked with --attest=none or later, which use another key"
-	case entry.Size > layout.places && !entry.Key.IsZero():
+	case entry.Size > recorded.Places/recorded.Copies,
+		entry.Size > layout.Rows() && !entry.Key.IsZero():
 		return "their entry in the journal is corrupt"
+	case recorded.Copies < layout.Copies && !entry.Key.IsZero():
+		// Without a key it is the entry of a release that had no copies, and nothing is sent for it.
+		return "their task has too few copies of each row for the Brain's limit of the error"
 	default:
 		return ""
 	}
+}
+
+// recordedLayout returns the layout of the task in a journal entry, given that of new tasks.
+func recordedLayout(entry journal.Entry, layout stated.Layout) stated.Layout {
+	layout.Copies = min(max(entry.Copies, 1), layout.Places)
+	return layout
 }
 
 // confirm notes a task, and lets the cluster discard those whose rows must have been delivered,

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -17,8 +16,9 @@ import (
 
 // taskOptions configure [Brain.runTask].
 type taskOptions struct {
-	// many selects the Plan for many questions.
-	many bool
+	// copies is the number of places that each request takes in the Plan for many questions. 0 selects
+	// the Plan for one.
+	copies int
 
 	journaled
 }
@@ -54,7 +54,7 @@ func (b *Brain) runTask(
 ) (_ *finishedTask, err error) {
 	t := &finishedTask{started: b.client.conn.Now(), watch: base.StartStopwatch(b.client.conn.Now)}
 	derive := b.derive
-	if o.many {
+	if o.copies > 0 {
 		derive = b.deriveMany
 	}
 	b.client.event(ctx, Event{Phase: "encode"})
@@ -62,11 +62,7 @@ func (b *Brain) runTask(
 	if err != nil {
 		return nil, err
 	}
-	if o.many && !o.resumed && len(requests) > b.places(d, args) {
-		return nil, fmt.Errorf("%w: %w: %d were given, Brain %s takes %d", ErrUsage, ErrRoom,
-			len(requests), b.name, b.places(d, args))
-	}
-	if t.grids, err = b.grids(ctx, d, args); err != nil {
+	if t.grids, err = b.gridsOfCopies(ctx, d, args, max(o.copies, 1)); err != nil {
 		return nil, err
 	}
 	if t.questions, err = b.encodeAll(ctx, requests, args, false); err != nil {
@@ -78,10 +74,10 @@ func (b *Brain) runTask(
 			return nil, err
 		}
 	}
-	t.sent = sending{encoded: t.questions[0], single: true}
-	if o.many {
-		inputs := ckks.Pack(d.plan.Inputs, d.layout(), plaintexts(t.questions))
-		t.sent = sending{encoded: &encoded{derived: d, args: args, inputs: inputs}}
+	t.sent = sending{encoded: t.questions[0]}
+	if o.copies > 0 {
+		inputs := ckks.Pack(d.plan.Inputs, d.layout(), plaintexts(repeatEach(t.questions, o.copies)))
+		t.sent = sending{encoded: &encoded{derived: d, args: args, inputs: inputs}, copies: o.copies}
 	}
 	t.sent.nonce, t.sent.rows, t.sent.journaled = o.entry.Nonce, len(requests), o.journaled
 	t.Result = Result{
@@ -117,7 +113,7 @@ func (b *Brain) openTask(ctx context.Context, t *finishedTask) (_ *Replies, err 
 	return &replies, nil
 }
 
-// decryptTask returns the scores at each place of a task.
+// decryptTask returns the scores of each request of a task.
 func (b *Brain) decryptTask(ctx context.Context, t *finishedTask) ([]scores, error) {
 	// The task has released its key, since its caller may never open it.
 	keys, err := b.client.secretOnly(ctx, t.sent.key)
@@ -126,9 +122,14 @@ func (b *Brain) decryptTask(ctx context.Context, t *finishedTask) ([]scores, err
 	}
 	defer keys.Secret.Wipe()
 
-	if !t.sent.single {
-		return b.decryptPlaces(ctx, t.sent.derived, keys, t.outputs)
+	if t.sent.copies == 0 {
+		values, err := b.decrypt(ctx, t.sent.plan, keys, t.outputs)
+		return []scores{values}, err
 	}
-	values, err := b.decrypt(ctx, t.sent.plan, keys, t.outputs)
-	return []scores{values}, err
+
+	places, err := b.decryptPlaces(ctx, t.sent.derived, keys, t.outputs)
+	if err != nil {
+		return nil, err
+	}
+	return averageEach(places, t.sent.rows, t.sent.copies), nil
 }

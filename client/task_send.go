@@ -26,11 +26,9 @@ type sending struct {
 
 	// detached means that the result is collected later, perhaps by another process.
 	detached bool
-	// single means that the task answers one request.
-	single bool
-	// rows is the number of requests that it answers.
-	rows      int
-	journaled journaled
+	// rows is the number of requests that the task answers, and copies is that of [taskOptions].
+	rows, copies int
+	journaled    journaled
 
 	// send sets the remaining fields.
 

@@ -48,7 +48,8 @@ type Verification struct {
 	Attestation Attestation     `json:"attestation"`
 	// Errors has the largest difference of each output from the exact formula, which is the proven
 	// bound, the client's rounding and the Brain's own error. It is nil for a Brain that declares no
-	// error of its own.
+	// error of its own. A bundle does not show the copies of a table's rows, so their answers may
+	// state less.
 	Errors map[string]float64 `json:"errors,omitempty"`
 	// Sampled reports that the Brain's own error rests on samples, so that Errors is no guarantee.
 	Sampled bool `json:"sampled,omitempty"`

@@ -15,7 +15,8 @@ import (
 // publicWay asks a Brain whose model everybody has. A request becomes a task (task_run.go) of a
 // Plan (derive.go) under a key (renewal.go), which is sent and awaited (task_send.go). Its proof
 // (attest.go) or rerun (rerun.go) is checked before the outputs are decrypted (encrypt.go) and
-// rounded (rounding.go).
+// rounded (rounding.go). The rows of a table share a task (many.go), in as many copies as the
+// Brain's limit of the error needs (many_layout.go).
 type publicWay struct{ brain *Brain }
 
 func (w publicWay) load(ctx context.Context, module []byte) (err error) {

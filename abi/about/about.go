@@ -55,6 +55,9 @@ type Section struct {
 	// ClientOnly lists the answers that depend on no decrypted value. Only package calc records
 	// them. The entries are not sanitised: read them with [Section.ClientOnlyFor].
 	ClientOnly []ClientOnly `json:"client_only,omitempty"`
+	// ErrorLimits has those of a public Brain of package calc. Read them with
+	// [Section.ErrorLimitsFor].
+	ErrorLimits []ErrorLimits `json:"error_limits,omitempty"`
 }
 
 // Garbled is an author's consent to garbled rows, with the sizes that they make public.

@@ -27,7 +27,7 @@ func (s *Section) ClientOnlyFor(m *abi.Manifest, args abi.Args) ClientOnly {
 	var parts ClientOnly
 	var names []string
 	for _, entry := range s.ClientOnly {
-		if entry.appliesTo(args) {
+		if args.Match(entry.When) {
 			names = append(names, entry.Numbers...)
 			parts.Label = parts.Label || entry.Label && len(m.Answer.Labels) > 0
 		}
@@ -39,13 +39,4 @@ func (s *Section) ClientOnlyFor(m *abi.Manifest, args abi.Args) ClientOnly {
 		}
 	}
 	return parts
-}
-
-func (c ClientOnly) appliesTo(args abi.Args) bool {
-	for name, want := range c.When {
-		if got, ok := args.Get(name); !ok || got != want {
-			return false
-		}
-	}
-	return true
 }

@@ -125,8 +125,6 @@ const (
 const (
 	// SummedProofs is version 3 of proofs.
 	SummedProofs = 9
-	// ErrorLimits allows manifests that limit the error of an output.
-	ErrorLimits = 9
 	// BackwardBounds allows the compiler that admits a Plan by the backward walk of its noise.
 	BackwardBounds = 9
 )

@@ -31,12 +31,15 @@ type Grids struct {
 	// Coarse reports that the Brain has no proofs, or that their bound would leave too little of an
 	// output.
 	Coarse bool `json:"coarse"`
+	// Copies is the number of places whose mean is rounded: see [Layout].
+	Copies int `json:"copies"`
 }
 
 // GridsOf returns the grids of a Plan with the given outputs and [fhe.Compiled.Guarantee].
 func GridsOf(m *abi.Manifest, outputs []abi.Output, noise fhe.Noise) *Grids {
 	g := &Grids{
 		Proven: make(map[string]float64), Honest: make(map[string]float64), Coarse: m.NeedsRerun(),
+		Copies: 1,
 	}
 
 	bounds := make(map[string]float64, len(outputs))

@@ -56,6 +56,8 @@ type Entry struct {
 	LostPrice typed.Amount `json:"lost_price,omitempty"`
 	// Store identifies the store with the key of a task: see [Journal.StoreID].
 	Store string `json:"store,omitempty"`
+	// Copies is the number of places that each row takes in a task; 0 means 1.
+	Copies int `json:"copies,omitempty"`
 	// Unchecked reports that a task is under the key for unchecked answers.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Sessions may still be open, and hold the account's credit.
@@ -92,7 +94,7 @@ func (e *Entry) valid() bool {
 	hasNonce := len(e.Nonce) == typed.NonceBytes && e.Salt == nil
 	hasSalt := len(e.Salt) == typed.NonceBytes && e.Nonce == nil
 	return (hasNonce || hasSalt) && e.Size > 0 &&
-		min(e.Day, e.Rows, e.Lost, e.Controls, e.FirstControl) >= 0
+		min(e.Day, e.Rows, e.Lost, e.Controls, e.FirstControl, e.Copies) >= 0
 }
 
 // PayAgain returns the event that warns of a second payment for some rows from an index on.

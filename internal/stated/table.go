@@ -1,0 +1,110 @@
+package stated
+
+import (
+	"sort"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+)
+
+// A node that passes a proof can spend all its room on one row of a table. So a client puts each
+// row into several places of the task, and rounds the mean of their results.
+
+// A Layout says how the rows of a table share a task.
+type Layout struct {
+	// Places is the number of questions for which the Plan has room. Each row takes Copies of them.
+	Places, Copies int
+	// RowsMax is the number of rows whose scores one key may open.
+	RowsMax int
+}
+
+// KeyScoresMax returns the number of rounded scores that a renewed key may open. A row with more
+// has a key of its own, so its scores can expose no other row.
+func KeyScoresMax(p *fhe.Params) int { return p.N() / 8 }
+
+// ScoresPerRow returns the number of decrypted values that decode can read.
+func ScoresPerRow(outputs []abi.Output) int {
+	n := 0
+	for _, output := range outputs {
+		n += output.Length
+	}
+	return n
+}
+
+// Dense returns the layout in which each row takes one of a Plan's places.
+func Dense(p *fhe.Params, outputs []abi.Output, places int) Layout {
+	rows := KeyScoresMax(p) / ScoresPerRow(outputs)
+	return Layout{Places: places, Copies: 1, RowsMax: max(rows, 1)}
+}
+
+// Rows returns the number of rows that a new task may answer.
+func (l Layout) Rows() int { return min(l.Places/l.Copies, l.RowsMax) }
+
+// Alone reports whether there is no room for a second row. Each row is then asked with the Plan for
+// one question.
+func (l Layout) Alone() bool { return l.Places/l.Copies < 2 }
+
+// Within returns the layout with the most rows whose stated error is within the limits of the
+// outputs, for a Plan for many questions. If there is none, the result is [Layout.Alone].
+//
+// Places that a full task would leave empty become further copies. Those of a task with fewer rows
+// stay unused: its stated error would tell one caller of a server how many rows the others sent.
+func Within(
+	limits map[string]float64, m *abi.Manifest, args abi.Args, c *fhe.Compiled,
+) (l Layout, err error) {
+	outputs := m.OutputsFor(args)
+	l = Dense(c.Plan.Params, outputs, max(c.Places, 1))
+
+	l.Copies = 1 + sort.Search(l.Places-1, func(i int) bool {
+		g, failed := GridsOfCopies(m, outputs, c, i+1)
+		if failed != nil {
+			err = failed
+			return true
+		}
+		return keeps(Whole(outputs, Rounded(g.Proven)), limits)
+	})
+
+	l.Copies = l.Places / l.Rows()
+	return l, err
+}
+
+// keeps reports whether no output's error exceeds its limit.
+func keeps(errors, limits map[string]float64) bool {
+	for name, limit := range limits {
+		if errors[name] > limit {
+			return false
+		}
+	}
+	return true
+}
+
+// GridsOfCopies returns the grids for the mean of a row's copies.
+func GridsOfCopies(
+	m *abi.Manifest, outputs []abi.Output, c *fhe.Compiled, copies int,
+) (*Grids, error) {
+	noise, err := c.GuaranteeOfCopies(copies)
+	if err != nil {
+		return nil, err
+	}
+
+	g := GridsOf(m, outputs, noise)
+	g.Copies = copies
+	return g, nil
+}
+
+// Mean returns the mean of the scores that the copies of a row have. It adds up their differences
+// from the first, so that the rounding errors of floats stay far below any step.
+func Mean(copies []map[string][]float64) map[string][]float64 {
+	mean := make(map[string][]float64, len(copies[0]))
+	for name, first := range copies[0] {
+		mean[name] = make([]float64, len(first))
+		for i, value := range first {
+			var sum float64
+			for _, other := range copies {
+				sum += other[name][i] - value
+			}
+			mean[name][i] = value + sum/float64(len(copies))
+		}
+	}
+	return mean
+}
