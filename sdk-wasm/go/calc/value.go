@@ -49,6 +49,9 @@ func Encrypt(values ...Value) Value {
 // even if the node cheats. It then names the least error that it can reach. A larger maxError makes
 // the Brain cheaper. A Brain may call Decrypt 16 times.
 //
+// The limit holds after the client's rounding, and in a table too. There the client repeats each
+// row as often as the limit needs, so a small maxError lets fewer rows share a task.
+//
 // An element that is known to be whole is rounded, unless that could take it beyond maxError. If
 // the build says that whole numbers are exact, so are the comparisons and labels that follow. A
 // maxError below 0.25 ensures that. See the package's section on whole numbers.

@@ -13,8 +13,13 @@ import (
 // ChoicesFile is the name of the file in a Brain's directory that records the build's choices.
 const ChoicesFile = "choices.json"
 
-// choicesVersion is the version of its format.
-const choicesVersion = 1
+const (
+	// choicesVersion is the version of its format.
+	choicesVersion = 2
+	// unlimitedChoices is the version of releases up to 0.8.0. It has the same members, but gives a
+	// module that states no limits of its error.
+	unlimitedChoices = 1
+)
 
 // choices determine a module, given its sources. A later release may search differently or have a
 // better compiler, and still builds the same module from them.
@@ -49,9 +54,9 @@ func parseChoices(file []byte, sources abi.Digest, d *description) (*choices, er
 	if err := decoder.Decode(c); err != nil {
 		return nil, staleChoices(err)
 	}
-	if c.Choices != choicesVersion {
-		return nil, staleChoices(fmt.Errorf("it has version %d, and this program reads %d", c.Choices,
-			choicesVersion))
+	if c.Choices < unlimitedChoices || c.Choices > choicesVersion {
+		return nil, staleChoices(fmt.Errorf("it has version %d, and this program reads up to %d",
+			c.Choices, choicesVersion))
 	}
 	if !c.Sources.Equal(sources) {
 		return nil, nil //nolint:nilnil // They were made for other sources.

@@ -48,6 +48,9 @@ type Brain struct {
 	stored string
 	// outputs are those of a sealed Brain.
 	outputs []output
+	// trials are those that were chosen, and limits is nil unless the module states them.
+	trials []*trial
+	limits []about.ErrorLimits
 }
 
 // Plan plans a Brain in the sandbox. A fault in the author's function is a [*MistakeError].
@@ -70,9 +73,16 @@ func Plan(ctx context.Context, sandbox *runtime.Runtime, sources Sources) (*Brai
 	return b, err
 }
 
-// Texts adds the ranges and units of the code to the texts of an about.json, which may be nil.
+// Texts adds the ranges, units and limits of the code to the texts of an about.json, which may be
+// nil.
 func (b *Brain) Texts(own *about.Section) (*about.Section, error) {
-	return b.description.texts(own)
+	section, err := b.description.texts(own)
+	if err != nil {
+		return nil, err
+	}
+
+	section.ErrorLimits = b.limits
+	return section, nil
 }
 
 func (p planner) planBrain(ctx context.Context, sources Sources) (*Brain, error) {
@@ -184,7 +194,8 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 		// A public Brain must promise some precision, and a sealed one promises none.
 		bits := chosen.ToleranceBits
 		promised := bits >= min(1, t.toleranceBits) && bits <= t.toleranceBits
-		if !t.passesUnrounded() || !promised {
+		accurate := t.passes() || chosen.Choices == unlimitedChoices && t.passesUnrounded()
+		if !accurate || !promised {
 			return nil, errInaccurate
 		}
 		trials = append(trials, t)
@@ -197,6 +208,7 @@ func (p planner) assemble(
 	ctx context.Context, d *description, chosen *choices, trials []*trial,
 ) (*Brain, error) {
 	b := &Brain{Manifest: d.manifest(), description: d, stored: d.stored + d.publicTables.text()}
+	b.trials = trials
 	b.Warnings = slices.Concat(d.Warnings, d.tieWarnings(trials))
 	m := b.Manifest
 	m.Params, m.ToleranceBits = chosen.Params, chosen.ToleranceBits
@@ -232,6 +244,8 @@ func (p planner) assemble(
 		seal(m, chosen.AnswerBits)
 		b.Blocks, b.Noise, b.outputs = chosen.Blocks, t.seal.noise, t.Outputs
 		b.Notes = append(b.Notes, d.disclosures(t)...)
+	} else if chosen.Choices > unlimitedChoices {
+		b.limits = errorLimits(trials)
 	}
 	return b, m.Check()
 }

@@ -184,7 +184,7 @@ func TestChoicesAreFollowedUntilTheSourcesChange(t *testing.T) {
 		"compiler":   edited(func(c *choices) { c.Compiler = "cerberus-squeeze/99" }),
 		"layouts":    edited(func(c *choices) { c.Layouts = nil }),
 		"gain":       edited(func(c *choices) { c.Layouts[0].Gain = 0 }),
-		"newer":      edited(func(c *choices) { c.Choices = 2 }),
+		"newer":      edited(func(c *choices) { c.Choices = choicesVersion + 1 }),
 		"truncated":  {Choices: first.Choices[:20]},
 	} {
 		if _, err := p.planBrain(t.Context(), sources); !strings.Contains(fmt.Sprint(err), "delete it") {

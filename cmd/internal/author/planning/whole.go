@@ -26,12 +26,15 @@ type tie struct {
 // the decrypted result.
 func (t *trial) roundedError(index int) float64 {
 	o, encryption := t.Outputs[index], t.encryption[index]
-	off := float64(o.deviation() * o.Unit) // The conversion prevents a fused sum.
+	off := o.offset()
 	if t.seal != nil {
 		return math.Round(off + encryption + t.totalError(index))
 	}
 	return math.Round(off+o.fitError(false)) + math.Round(off+encryption)
 }
+
+// offset is [output.deviation] in the author's unit. The conversion prevents a fused sum.
+func (o output) offset() float64 { return float64(o.deviation() * o.Unit) }
 
 // rounds reports whether the module rounds the whole numbers of an output. It does unless that
 // could take them beyond the author's accuracy. This decides nothing about the stated error, which

@@ -109,6 +109,8 @@ type Built struct {
 	Sealed bool `json:"sealed,omitempty"`
 	// Accuracy is empty unless the Brain is written with package calc.
 	Accuracy []planning.Accuracy `json:"accuracy,omitempty"`
+	// Tables is empty unless that Brain is public.
+	Tables []planning.Table `json:"tables,omitempty"`
 	// Notes describe where the module differs from the author's sources.
 	Notes []string `json:"notes,omitempty"`
 	// Warnings describe values that can be wrong, and claims that do not hold.

@@ -86,12 +86,17 @@ func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
 		return nil, err
 	}
 
+	tables, err := o.planned.Tables()
+	if err != nil {
+		return nil, err
+	}
+
 	o.NoBlocks = o.NoBlocks || !o.planned.Blocks
 	if built, err = buildFrom(ctx, o, read, texts, allowed); err != nil {
 		return nil, err
 	}
 
-	built.Accuracy = o.planned.Accuracy
+	built.Accuracy, built.Tables = o.planned.Accuracy, tables
 	built.storeChoices(o)
 	return built, nil
 }

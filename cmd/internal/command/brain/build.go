@@ -122,6 +122,9 @@ func printBuilt(env *cli.Env, built *toolchain.Built) error {
 	for _, accuracy := range built.Accuracy {
 		err = errors.Join(err, env.Printf("  accuracy: %s\n", display.Plain(accuracy.String())))
 	}
+	for _, table := range built.Tables {
+		err = errors.Join(err, env.Printf("  tables: %s\n", display.Plain(table.String())))
+	}
 	for _, warning := range built.Warnings {
 		err = errors.Join(err, env.Printf("  warning: %s\n", display.Plain(warning)))
 	}
