@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"math"
@@ -29,7 +30,7 @@ import (
 // knows the secret and uses all its room.
 func TestRandomFormulasKeepTheirStatedErrors(t *testing.T) {
 	const plainRequests = 40
-	formulas := slowtest.Or(8, 1000)
+	formulas := slowtest.Or(6, 1000)
 
 	var all shares
 	var planned, tight, seed int
@@ -39,10 +40,18 @@ func TestRandomFormulasKeepTheirStatedErrors(t *testing.T) {
 			f := formulatest.New(random)
 			f.Accuracy = math.Pow(10, -2-6*random.Float64())
 
-			r := planRandom(t, f, &all)
+			// A search takes three times as long as all the rest.
+			choose := anyLayout(random)
+			if seed%10 == 0 {
+				choose = closestLayout
+			}
+
+			r := planRandom(t, f, choose)
 			if r == nil {
 				return
 			}
+
+			r.shares = &all
 			planned++
 			if r.accuracy < 1e-5 {
 				tight++
@@ -87,34 +96,58 @@ type randomBrain struct {
 	steps map[string]float64
 }
 
-// planRandom plans a formula for its accuracy, or else as closely as it can. It returns nil for one
-// that the build refuses as its author's mistake.
-func planRandom(t *testing.T, f *formulatest.Formula, all *shares) *randomBrain {
+// A chooser returns a judged trial, or nil if its layout has no bound.
+type chooser func(context.Context, *laboratory) (*trial, error)
+
+// closestLayout searches for the formula's accuracy, or else comes as close as it can.
+func closestLayout(ctx context.Context, lab *laboratory) (*trial, error) {
+	t, err := lab.searchVariant(ctx, 0, lab.sets)
+	if inaccurate, ok := errors.AsType[*inaccurateError](err); ok {
+		return inaccurate.closest, nil
+	}
+	return t, err
+}
+
+func anyLayout(random *rand.Rand) chooser {
+	return func(ctx context.Context, lab *laboratory) (*trial, error) {
+		degrees := make([]int, seriesMax)
+		for i := range degrees {
+			degrees[i] = []int{3, 6, 7, 11, 14, 15, 15, 23, 31, 63}[random.IntN(10)]
+		}
+
+		layouts := layoutsFor(degrees)
+		c, err := lab.planner.plan(ctx, lab.description, 0, layouts[random.IntN(len(layouts))], false)
+		if err != nil {
+			return nil, err
+		}
+
+		s := &search{laboratory: lab, sets: lab.sets, useless: math.Inf(1)}
+		_, err = s.cheapestOf(ctx, []*candidate{c}, math.MaxInt64)
+		return s.closest, err
+	}
+}
+
+// planRandom returns nil for a formula or a layout that the build would refuse.
+func planRandom(t *testing.T, f *formulatest.Formula, choose chooser) *randomBrain {
 	t.Helper()
 
 	p := nativePlanner(f.Define)
-	d, err := p.describe(t.Context(), nil)
+	d := sure(p.describe(t.Context(), nil))
+	lab := newLaboratory(p, d)
+	lab.sets = []string{"insecure-10-4", "insecure-10-8", "insecure-10-18"}
 
-	var trials []*trial
-	if err == nil {
-		lab := newLaboratory(p, d)
-		lab.sets = []string{"insecure-10-4", "insecure-10-8", "insecure-10-18"}
-		trials, err = lab.searchAll(t.Context())
+	chosen, err := choose(t.Context(), lab)
+	if _, mistake := errors.AsType[*MistakeError](err); err != nil && !mistake {
+		t.Fatal(err)
 	}
-	if _, mistake := errors.AsType[*MistakeError](err); mistake {
-		t.Log(err)
+	if chosen == nil {
 		return nil
 	}
 
-	if inaccurate, ok := errors.AsType[*inaccurateError](err); ok {
-		trials = []*trial{inaccurate.closest}
-	} else if err != nil {
-		t.Fatal(err)
-	}
-
+	trials := []*trial{chosen}
 	b := sure(p.assemble(t.Context(), d, sure(choicesOf(d, trials)), trials))
 	r := &randomBrain{
-		t: t, formula: f, shares: all, accuracy: b.Accuracy[0].Error,
+		t: t, formula: f, accuracy: b.Accuracy[0].Error,
 		module: withStored(brain.Served(), b.stored), manifest: b.Manifest, model: fhe.ReadModel(b.Model),
 	}
 
