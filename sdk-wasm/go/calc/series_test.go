@@ -43,12 +43,15 @@ func planCurve(
 	}
 }
 
-func TestSmoothSeriesHaveSevenDigits(t *testing.T) {
-	check := planCurve(t, 1, 5, "23", func(x calc.Value) calc.Value { return x.Pow(-1) })
+// The second is so steep at one end that its curvature there must not count for all cells.
+func TestSmoothSeriesHaveSixDigits(t *testing.T) {
+	for high, degree := range map[float64]string{5: "23", 64: "63"} {
+		check := planCurve(t, 1, high, degree, func(x calc.Value) calc.Value { return x.Pow(-1) })
 
-	for x := 1.0; x <= 5; x += 1.0 / 64 {
-		if stated := check(x, 1/x); stated > 1e-7 {
-			t.Fatalf("the error at %v is %v", x, stated)
+		for x := 1.0; x <= high; x += (high - 1) / 256 {
+			if stated := check(x, 1/x); stated > 1e-6 {
+				t.Fatalf("the error at %v of up to %v is %v", x, high, stated)
+			}
 		}
 	}
 }

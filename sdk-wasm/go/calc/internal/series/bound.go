@@ -86,7 +86,7 @@ type bounder struct {
 
 	series    Series
 	target    Target
-	curvature float64
+	curvature curvature
 	// evaluation bounds the rounding of a value of the series.
 	evaluation float64
 	// occurs is the largest error at a node, and span the width of the function's range.
@@ -114,7 +114,7 @@ func (b *bounder) visit(t float64) node {
 func (b *bounder) cover(left, right node, halvings int) {
 	// Between two nodes, the series leaves their chord by no more than this.
 	width := right.t - left.t
-	sag := b.curvature * width * width / 8
+	sag := b.curvature.between(left.t, right.t) * width * width / 8
 
 	chord := interval.Point(left.value).Hull(interval.Point(right.value))
 	exact := b.exact(left.t, right.t)
@@ -157,7 +157,8 @@ func (b *bounder) bySlope(left, right node) (bound, rounding float64) {
 
 	width := right.t - left.t
 	chord := interval.Point((right.value - left.value) / width)
-	steepest := slope.Distance(chord.Widen(b.curvature * width / 2))
+	bend := b.curvature.between(left.t, right.t) * width / 2
+	steepest := slope.Distance(chord.Widen(bend))
 
 	// For each drift, the error stays below two lines that rise that steeply from the ends.
 	bound = (left.distance + right.distance + steepest*width) / 2

@@ -17,14 +17,32 @@ func (s Series) At(t float64) float64 {
 	return s[0] + t*current - previous
 }
 
-// curvature bounds the second derivative on [-1, 1]. That of each polynomial is largest at 1.
-func (s Series) curvature() float64 {
-	var bound float64
+// A curvature bounds the second derivative of a series. It has the sums of its coefficients' sizes,
+// weighted by their degree k, by k^2, and by the largest second derivative of T_k.
+type curvature struct{ linear, square, largest float64 }
+
+func (s Series) curvature() curvature {
+	var c curvature
 	for k, coefficient := range s {
-		square := float64(k * k)
-		bound += math.Abs(coefficient) * square * (square - 1) / 3
+		size, square := math.Abs(coefficient), float64(k*k)
+		c.linear += size * float64(k)
+		c.square += size * square
+		c.largest += size * square * (square - 1) / 3
 	}
-	return bound
+	return c
+}
+
+// between bounds the second derivative on a part of [-1, 1]. It is largest at the ends, and far
+// smaller inside: by Chebyshev's equation it is (t T_k' - k^2 T_k) / (1 - t^2), and Bernstein's
+// inequality limits T_k' to k / sqrt(1 - t^2).
+func (c curvature) between(low, high float64) float64 {
+	t := max(-low, high)
+	if t >= 1 {
+		return c.largest
+	}
+
+	inside := (1 - t) * (1 + t)
+	return min(c.largest, (c.square+c.linear/math.Sqrt(inside))/inside)
 }
 
 // size bounds the series on [-1, 1].
