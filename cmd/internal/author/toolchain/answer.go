@@ -27,7 +27,7 @@ func AnswerText(
 	for _, n := range a.Numbers {
 		value, unit := fmt.Sprintf("%.3f", n.Value), ""
 		if slices.Contains(m.Answer.Numbers, n.Name) {
-			value = sixDigits(n.Value)
+			value = significant(n.Value, digitsOf(m, n.Value, errs[n.Name]))
 			_, unit = words.Quantity(n.Name)
 		}
 
@@ -41,9 +41,22 @@ func AnswerText(
 	return strings.Join(parts, "  ")
 }
 
-// sixDigits writes a number with six significant digits, and without an exponent.
-func sixDigits(v float64) string {
-	short, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', 5, 64), 64)
+// digitsOf returns the significant digits that are shown of a number. If the Brain states its own
+// errors, they suffice to add at most a hundredth to the number's, which its author has limited.
+func digitsOf(m *abi.Manifest, v, bound float64) int {
+	const usual, most = 6, 15
+
+	if m.Answer.Errors == "" || !(bound > 0) || v == 0 {
+		return usual
+	}
+
+	needed := math.Floor(math.Log10(math.Abs(v))) - math.Floor(math.Log10(bound/50)) + 1
+	return int(min(max(needed, usual), most))
+}
+
+// significant writes a number with some significant digits, and without an exponent.
+func significant(v float64, digits int) string {
+	short, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', digits-1, 64), 64)
 	if err != nil || v == math.Round(v) { // An integer keeps all its digits.
 		short = v
 	}
