@@ -69,9 +69,10 @@
 //
 // Sums, indexing and products with constants are cheap and almost exact. A product of two encrypted
 // values costs a little more. Every other operation is a fitted series, which is accurate to about
-// 0.1 % of its range if it is smooth, and to 1 % if it has a corner, like Max. Successive
-// operations on one value and single constants share one series. A proof has room for about one
-// series, or for two side by side and a product; the build says which accuracy it can reach.
+// six digits of its range if it is smooth. One with a corner, like Max, keeps three at best, so
+// move it before Encrypt if you can. Successive operations on one value and single constants share
+// one series. A proof has room for about three series in a row, at five digits; the build says
+// which accuracy it can reach.
 //
 // # Mistakes
 //

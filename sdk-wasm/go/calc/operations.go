@@ -71,8 +71,8 @@ func (v Value) Abs() Value { return v.unary(formula.Abs) }
 // Sigmoid returns 1 / (1 + exp(-v)), the logistic function.
 func (v Value) Sigmoid() Value { return v.unary(formula.Sigmoid) }
 
-// Max returns the larger of v and other. On the node, it is accurate to about 1 % of the range of
-// their difference.
+// Max returns the larger of v and other. On the node, it is accurate to 0.13 % of the range of
+// their difference at best.
 func (v Value) Max(other any) Value { return v.binary(formula.Max, other) }
 
 // Min returns the smaller of v and other, with the accuracy of [Value.Max].
