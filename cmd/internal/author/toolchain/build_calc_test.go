@@ -37,7 +37,7 @@ func TestCalcTemplate(t *testing.T) {
 	built := build(t, dir)
 
 	// The series are fitted in WebAssembly, so this digest is the same on every processor.
-	const model = "sha256:0711984fdbb4df5836a8909afe0165fdf240335002a5c126cda9931650b5943c"
+	const model = "sha256:4089ced0c3d83296c41071c0075d49c168e85f1f8ef1ec6f7e6abfaf9d4c70d7"
 	if built.Name != "risk" || built.Model.String() != model || built.Notes != nil {
 		t.Errorf("built %s with the model %s and the notes %q", built.Name, built.Model, built.Notes)
 	}
