@@ -10,10 +10,12 @@ import "slices"
 // The limits of the backward walk. A Plan beyond them keeps the forward bounds. They decide whether
 // a Plan with [Compiled.Backward] is admitted, so they never change.
 const (
-	// backwardEntriesMax bounds the magnitudes in all links, and those in the weights at one time.
-	backwardEntriesMax = 1 << 23
+	// backwardEntriesMax bounds the magnitudes in all links, of 16 bytes each.
+	backwardEntriesMax = 1 << 24
+	// backwardWeightsMax bounds those in the weights that a pass keeps at one time.
+	backwardWeightsMax = 1 << 22
 	// backwardWorkMax bounds the product of passes, steps and period.
-	backwardWorkMax = 1 << 28
+	backwardWorkMax = 1 << 29
 )
 
 // record keeps a step's link for the backward walk, or drops all links if there are too many.
@@ -78,7 +80,7 @@ func (m *meanWalk) pass(output Reg, weights profile) (meanError, bool) {
 		if l.b != nil {
 			pending.add(s.B, g, l.b)
 		}
-		if pending.entries > backwardEntriesMax {
+		if pending.entries > backwardWeightsMax {
 			return meanError{}, false
 		}
 	}

@@ -133,7 +133,7 @@ func TestWalksAgree(t *testing.T) {
 func TestBackwardWalkIsLimited(t *testing.T) {
 	for name, c := range map[string]struct{ period, steps, want int }{
 		"short":      {period: 512, steps: 4, want: 2},
-		"many steps": {period: 512, steps: 1100, want: 1},
+		"many steps": {period: 512, steps: 2100, want: 1},
 	} {
 		w := newWalkPlan(t, 1, c.period)
 		x := w.input()
@@ -151,7 +151,7 @@ func TestBackwardWalkKeepsFewLinks(t *testing.T) {
 	slowtest.Only(t)
 	w := newWalkPlan(t, 1, 512)
 	x := w.withConstant(fhe.StepAddConst, w.input())
-	for range 1<<13 + 1 { // Each has two profiles of 512 entries, and none reaches the output.
+	for range 1<<14 + 1 { // Each has two profiles of 512 entries, and none reaches the output.
 		w.Binary(fhe.StepTensor, x, x)
 	}
 
