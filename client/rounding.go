@@ -104,8 +104,8 @@ func coversOutputs(g *stated.Grids, d *derived) bool {
 	return g.Copies >= 1 && g.Copies <= d.layout().Rows
 }
 
-// provesCoarsely reports whether the proven bound is too coarse to round to. It only selects the
-// default check, and either is safe, so it looks at one Plan and leaves errors to the question.
+// provesCoarsely reports whether the proven bound is so coarse that a rerun is the default. Either
+// check is safe, so it looks at one Plan and leaves errors to the question.
 func (b *Brain) provesCoarsely(ctx context.Context) bool {
 	if !b.roundsScores() || b.manifest.ToleranceBits >= stated.ProvenBitsMin {
 		return false
@@ -118,7 +118,7 @@ func (b *Brain) provesCoarsely(ctx context.Context) bool {
 	}
 
 	g, err := b.grids(ctx, d, args)
-	return err == nil && g.Coarse
+	return err == nil && g.PrefersRerun()
 }
 
 // round rounds the scores of a task's questions, and returns their bounds. It refuses a question
@@ -181,8 +181,7 @@ func within(values, plain []float64, step float64) bool {
 // roundTo rounds values to multiples of a step.
 func roundTo(values []float64, step float64) {
 	for i, value := range values {
-		// math.Round would reveal the sign of a small value, as that of its zero.
-		values[i] = step * math.Floor(value/step+0.5)
+		values[i] = stated.Round(value, step)
 	}
 }
 

@@ -224,7 +224,7 @@ func TestCoarseProofDefaultsToARerun(t *testing.T) {
 	t.Parallel()
 	m := hosttest.SquareManifest("coarse")
 	m.ToleranceBits = 0
-	m.Inputs[0].Bound, m.Outputs[0].Bound = 1<<10, 16
+	m.Inputs[0].Bound, m.Outputs[0].Bound = 1<<12, 16
 	small := trapIfRefused(put(atX, 0, atNumbers, 2))
 	node := provingNode(t)
 	cube := w.Cat(inputX(), inputX(), w.Call(callMul), inputX(), w.Call(callMul))

@@ -20,6 +20,8 @@ type Noise struct {
 	// FactorMax is that of [Compiled]: the figures hold for inputs on which the values that the
 	// Program multiplies keep within it. 0 stands for all inputs.
 	FactorMax int
+	// Backward is that of [Compiled].
+	Backward bool
 }
 
 // OutputNoise is the precision of one result. Negative bits are errors above 1.

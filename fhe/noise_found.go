@@ -59,31 +59,34 @@ type noiseCache struct {
 type walkKey struct {
 	plan                     *Plan
 	known, factorMax, places int
-	precise, strict          bool
+	precise, decoded         bool
 }
 
-func (c *Compiled) walkKey(strict bool) walkKey {
+func (c *Compiled) walkKey(decoded bool) walkKey {
 	return walkKey{
 		plan: c.Plan, known: len(c.Unit) + len(c.Curves), factorMax: c.FactorMax, places: c.Places,
-		precise: c.precise(), strict: strict || c.precise(),
+		precise: c.precise(), decoded: decoded,
 	}
 }
 
 // cachedWalk keeps what it finds out of constants, if it gets a map.
-func (c *Compiled) cachedWalk(constants map[int]constantSlots, strict bool) (*foundNoise, error) {
+func (c *Compiled) cachedWalk(constants map[int]constantSlots, decoded bool) (*foundNoise, error) {
 	if c.cache == nil {
-		return c.walk(constants, strict)
+		return c.walk(constants, decoded)
 	}
 
 	c.cache.mu.Lock()
 	defer c.cache.mu.Unlock()
 
-	key := c.walkKey(strict)
-	if found, ok := c.cache.walks[key]; ok {
-		return found, nil
+	// With the precise rules, both kinds of walk find the same bound on a slot.
+	key := c.walkKey(decoded)
+	for _, known := range []walkKey{key, c.walkKey(decoded || c.precise())} {
+		if found, ok := c.cache.walks[known]; ok {
+			return found, nil
+		}
 	}
 
-	found, err := c.walk(constants, strict)
+	found, err := c.walk(constants, decoded)
 	if err != nil {
 		return nil, err
 	}
@@ -92,15 +95,18 @@ func (c *Compiled) cachedWalk(constants map[int]constantSlots, strict bool) (*fo
 	return found, nil
 }
 
-// walk goes through all steps once. A strict walk also bounds the decoded means.
-func (c *Compiled) walk(constants map[int]constantSlots, strict bool) (*foundNoise, error) {
+// walk goes through all steps once. With decoded it is strict, and also bounds the decoded values.
+func (c *Compiled) walk(constants map[int]constantSlots, decoded bool) (*foundNoise, error) {
 	if c.Plan.Params.Bootstraps() || c.Plan.Params.Invariant() {
 		return c.unboundedNoise(), nil
 	}
 
-	w, err := newNoiseWalk(c, constants, strict)
+	w, err := newNoiseWalk(c, constants, decoded)
 	if err != nil {
 		return nil, err
+	}
+	if decoded {
+		w.mean = newMeanWalk(w)
 	}
 
 	last := c.Plan.LastUses()

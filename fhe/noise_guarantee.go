@@ -33,9 +33,11 @@ func (c *Compiled) GuaranteeOfCopies(copies int) (Noise, error) {
 	return c.decodedNoise(found, copies, true), nil
 }
 
-// decodedNoise returns the bounds of a strict walk on decoded values.
+// decodedNoise returns the bounds of a walk on decoded values.
 func (c *Compiled) decodedNoise(found *foundNoise, copies int, withLoss bool) Noise {
 	n := found.noise()
+	n.Backward = c.Backward
+
 	for i, out := range c.Plan.Outputs {
 		o, bound, loss := &n.Outputs[i], c.declaredBound(out.Name), mag{}
 		if c.Relaxed != nil {

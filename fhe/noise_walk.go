@@ -50,7 +50,7 @@ type noiseWalk struct {
 	secret, keyError mag
 	// short is N * 3.6: times a wire's bound it bounds every slot of the wire.
 	short mag
-	// link is that of the current step. mean follows the links in a strict walk through slots.
+	// link is that of the current step. mean, if not nil, follows the links.
 	link link
 	mean *meanWalk
 }
@@ -99,9 +99,6 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots, strict bool) (*n
 	w.keyError = w.n.mul(w.errorVar).sqrt().mul(magOf(tailSlots, 0))
 	w.turns()
 	w.inputs()
-	if w.strict {
-		w.mean = newMeanWalk(w)
-	}
 	return w, nil
 }
 

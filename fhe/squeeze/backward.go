@@ -29,12 +29,19 @@ func PlanLevel(c *fhe.Compiled) int {
 	return 0
 }
 
-// boundNoise bounds the factors of a Plan, and passes it to [VersionBackward] if it needs that.
-// Whether the Plan then meets its tolerance is left to the caller.
-func boundNoise(c *fhe.Compiled, opts Options) error {
+// BoundNoise is the last step of [CompileWith], for a Plan that was compiled without a tolerance. It
+// bounds the factors, and passes the Plan to [VersionBackward] if it needs that. Whether the Plan
+// then meets its tolerance is left to the caller. The errors are those of [fhe.Compiled.Noise].
+func BoundNoise(c *fhe.Compiled, opts Options) error {
 	err := c.BoundFactors(opts.Outputs, opts.ToleranceBits)
 	if err != nil || !opts.Backward {
 		return err
+	}
+
+	if c.Values != nil { // One walk then finds both bounds, and clients need both.
+		if _, err := c.Guarantee(); err != nil {
+			return err
+		}
 	}
 
 	noise, err := c.Noise()

@@ -135,7 +135,7 @@ func CompileWith(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder, op
 	if opts.Loss != nil {
 		c.LossBits = opts.Loss.Bits
 	}
-	if err := boundNoise(c, opts); err != nil {
+	if err := BoundNoise(c, opts); err != nil {
 		return nil, fmt.Errorf("compile Program: %w", err)
 	}
 	return c, nil

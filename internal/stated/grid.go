@@ -31,6 +31,8 @@ type Grids struct {
 	// Coarse reports that the Brain has no proofs, or that their bound would leave too little of an
 	// output.
 	Coarse bool `json:"coarse"`
+	// Backward reports that the Plan has proofs only because of the backward walk.
+	Backward bool `json:"backward,omitempty"`
 	// Copies is the number of places whose mean is rounded: see [Layout].
 	Copies int `json:"copies"`
 }
@@ -39,7 +41,7 @@ type Grids struct {
 func GridsOf(m *abi.Manifest, outputs []abi.Output, noise fhe.Noise) *Grids {
 	g := &Grids{
 		Proven: make(map[string]float64), Honest: make(map[string]float64), Coarse: m.NeedsRerun(),
-		Copies: 1,
+		Backward: noise.Backward, Copies: 1,
 	}
 
 	bounds := make(map[string]float64, len(outputs))
@@ -65,6 +67,16 @@ func (g *Grids) Steps() map[string]float64 {
 		return g.Honest
 	}
 	return g.Proven
+}
+
+// PrefersRerun reports whether a client's default check is a rerun even if the Brain has proofs. An
+// author who relies on the backward walk has chosen them over a rerun, however coarse they are.
+func (g *Grids) PrefersRerun() bool { return g.Coarse && !g.Backward }
+
+// Round returns the multiple of a step that is nearest to a value.
+func Round(value, step float64) float64 {
+	// math.Round would reveal the sign of a small value, as that of its zero.
+	return step * math.Floor(value/step+0.5)
 }
 
 // Rounded returns the largest error of each output after rounding to some steps.

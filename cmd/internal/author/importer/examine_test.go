@@ -91,6 +91,39 @@ func TestEncryptionErrorCounts(t *testing.T) {
 	wantRefusal(t, d.Reexamine(t.Context(), func(*recipe.Recipe) {}), "is off by")
 }
 
+// A Brain that clients would otherwise rerun keeps its proofs only if their grid changes no label.
+func TestRoundingCanChooseARerun(t *testing.T) {
+	t.Parallel()
+	d := converted(t, reluClassifier(t))
+	reexamine := func(marginal bool, step float64) bool {
+		d.Proof().Marginal = marginal
+		for name := range d.Proof().Grids.Proven {
+			d.Proof().Grids.Proven[name] = step
+		}
+		if err := d.Reexamine(t.Context(), func(*recipe.Recipe) {}); err != nil {
+			t.Fatal(err)
+		}
+
+		return d.Manifest().NeedsRerun()
+	}
+
+	if reexamine(true, 0x1p-16) || reexamine(false, 4) {
+		t.Fatalf("the proofs were taken away:\n%s", d.Text())
+	}
+	if !reexamine(true, 4) || d.Manifest().ToleranceBits != 0 ||
+		!strings.Contains(d.Text(), "no bound is proven") || !strings.Contains(d.Text(), "rounding to") {
+		t.Errorf("the proofs were kept:\n%s", d.Text())
+	}
+}
+
+func reluClassifier(t *testing.T) spec.Options {
+	p := &plane{}
+	logit, _ := p.perceptron(p.relu, relu, 12)
+	label, probabilities := p.classifier(logit)
+
+	return p.options(t, tableOf(scatter(150), "", nil), label, probabilities)
+}
+
 // TestErrorsInTheirUnit compares the report of a network with errors that the test computes.
 func TestErrorsInTheirUnit(t *testing.T) {
 	t.Parallel()

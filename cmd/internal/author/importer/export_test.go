@@ -187,3 +187,6 @@ func (d *Draft) StatedErrors() (errs []float64) {
 	}
 	return errs
 }
+
+// Proof returns what the importer knows of the Brain's proofs, or nil.
+func (d *Draft) Proof() *draft.Proof { return d.examined.Proof }

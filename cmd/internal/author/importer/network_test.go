@@ -201,10 +201,23 @@ func TestEarlyRefusals(t *testing.T) {
 	}
 }
 
-// TestUnprovenNetwork imports a network that is too deep for any proven precision.
-func TestUnprovenNetwork(t *testing.T) {
+// TestBackwardNetwork imports a network whose precision only the backward walk proves.
+func TestBackwardNetwork(t *testing.T) {
 	t.Parallel()
 	o := reluNetwork(t, scatter(30), 4, 4, 4, 4)
+	o.Degree = 8
+	d := converted(t, o)
+	if m := d.Manifest(); m.NeedsRerun() || m.ToleranceBits != 6 || !d.Proof().Marginal ||
+		!strings.Contains(d.Text(), "cluster level 9") {
+		t.Errorf("check %q with %d bits:\n%s", m.CheckedBy, m.ToleranceBits, d.Text())
+	}
+}
+
+// TestUnprovenNetwork imports a network that is too deep for any proven precision.
+func TestUnprovenNetwork(t *testing.T) {
+	slowtest.Only(t)
+	t.Parallel()
+	o := reluNetwork(t, scatter(30), 24, 24, 24, 24)
 	o.Degree = 8
 	d := converted(t, o)
 	if m := d.Manifest(); !m.NeedsRerun() || m.ToleranceBits != 0 || d.Costs.ProvenBits > 0 ||

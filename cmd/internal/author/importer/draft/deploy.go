@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -64,10 +63,8 @@ func Deploy(ctx context.Context, d *Draft, params *fhe.Params) (Deployment, erro
 		return Deployment{}, ErrNoise
 	}
 
-	m.ToleranceBits = min(toleranceBits, out.Costs.ProvenBits)
-	if m.ToleranceBits < 1 {
-		m.ToleranceBits = 0
-		m.CheckedBy = abi.CheckRerun
+	if err := chooseCheck(ctx, &out); err != nil {
+		return Deployment{}, err
 	}
 	return out, nil
 }
@@ -205,10 +202,6 @@ func Interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
 		return none, ctx.Err()
 	}
 }
-
-// rerunNote tells the author that a Brain is of the class [abi.CheckRerun].
-const rerunNote = "no precision can be proven, so the Brain is of the class rerun: a client checks " +
-	"each answer by doing the node's work again, and has no proof to show to others"
 
 // Finish completes the costs of a deployment, begins its report, and seals it if the options say
 // so.

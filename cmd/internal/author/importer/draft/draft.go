@@ -30,6 +30,8 @@ type Draft struct {
 	Notes, Warnings []string
 	// factorMax is that of the compiled Plan, see [fhe.Compiled].
 	factorMax int
+	// Proof is nil for a Brain without proofs, and for one with coefficient packing.
+	Proof *Proof
 	// Job is the job that the draft was made for.
 	Job *Job
 	// rounding and Faces are nil unless the Brain is sealed.

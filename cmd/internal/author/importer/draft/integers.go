@@ -116,7 +116,7 @@ func (d *Draft) worstError(gain, magnitude float64, slots []inputs.Slot) (float6
 }
 
 // errorBeyondFaces returns the error of an output that neither a face nor the manifest states: the
-// quantisation of the weights, and the proven bound or else the noise.
+// quantisation of the weights, and the proven bound after rounding or else the noise.
 func (d *Draft) errorBeyondFaces(o abi.Output) float64 {
 	m := d.Manifest
 	costs := d.Report.Costs
@@ -124,7 +124,7 @@ func (d *Draft) errorBeyondFaces(o abi.Output) float64 {
 		return 0
 	}
 
-	noise := math.Ldexp(1, -costs.ProvenBits)
+	noise := math.Ldexp(stated.RoundingGrowth, -costs.ProvenBits)
 	if m.NeedsRerun() {
 		noise = math.Ldexp(sealing.Deviations, -costs.HonestBits)
 	}

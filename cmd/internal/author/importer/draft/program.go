@@ -84,21 +84,6 @@ func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (spec.Costs, error) {
 		return spec.Costs{}, err
 	}
 
-	for i, o := range noise.Outputs {
-		of := 0
-		for _, d := range m.Outputs {
-			for b := d.Bound; d.Name == o.Name && b > 1; b /= 2 {
-				of++
-			}
-		}
-
-		if i == 0 || o.ProvenBits+of < c.ProvenBits {
-			c.ProvenBits = o.ProvenBits + of
-		}
-		if i == 0 || o.HonestBits+of < c.HonestBits {
-			c.HonestBits = o.HonestBits + of
-		}
-	}
-
+	c.ProvenBits, c.HonestBits = precisionOf(m, noise)
 	return c, nil
 }

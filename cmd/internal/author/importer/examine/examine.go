@@ -83,7 +83,9 @@ func Run(ctx context.Context, d *draft.Draft) error {
 	}
 	r.Original = j.Quality(j.Replies(j.Reference, heldOut), heldOut)
 	r.Imported = j.Quality(held, heldOut)
-	if proven {
+	if e.roundingHarms(d.Proof, scores, heldOut) {
+		d.PreferRerun()
+	} else if proven {
 		r.Settled = new(float64(settled) / float64(r.Same.Rows))
 	}
 	r.Reference, r.NumbersReference, r.Bounds = report.ReferenceFile, report.ReferenceFile, e.bounds(r)
@@ -94,7 +96,7 @@ func Run(ctx context.Context, d *draft.Draft) error {
 		r.NumbersReference = report.ReferenceOriginal
 	}
 	r.Probabilities = j.Labels != nil && !j.Ending.Alone && judge.Probabilities(j.Original)
-	r.Notes = slices.Concat(j.Notes, r.Notes, d.Notes)
+	r.Notes = slices.Concat(j.Notes, r.Notes, d.Notes, d.ProofNotes())
 	r.Warnings = slices.Concat(t.Omissions, j.Warnings, d.Warnings)
 	if r.Sealed != nil {
 		if err := d.SummariseSeal(scores, o.Speed); err != nil {

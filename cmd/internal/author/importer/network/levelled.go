@@ -273,14 +273,14 @@ func (s *search) objective() objective {
 	return o
 }
 
-// choose returns the draft of the first good candidate whose precision can be proven, or else of
-// the first that can be deployed at all.
+// choose returns the draft of the first good candidate whose precision every release can prove, or
+// else of the first that has proofs, or else of the first that can be deployed at all.
 func (s *search) choose(
 	ctx context.Context, t *inputs.Table, good, short []candidate,
 ) (*draft.Draft, error) {
 	var (
-		unproven *draft.Draft
-		failure  error
+		backward, unproven *draft.Draft
+		failure            error
 	)
 
 	for i, c := range good {
@@ -293,8 +293,10 @@ func (s *search) choose(
 
 		d, err := s.draft(ctx, t, c.fitted)
 		switch {
-		case err == nil && (s.Options.Sealed || !d.Manifest.NeedsRerun()):
+		case err == nil && (s.Options.Sealed || d.ProvenEverywhere()):
 			return d, nil
+		case err == nil && !d.Manifest.NeedsRerun():
+			backward = cmp.Or(backward, d)
 		case err == nil:
 			unproven = cmp.Or(unproven, d)
 		case errors.Is(err, spec.ErrModel):
@@ -304,8 +306,8 @@ func (s *search) choose(
 		}
 	}
 
-	if unproven != nil {
-		return unproven, nil
+	if d := cmp.Or(backward, unproven); d != nil {
+		return d, nil
 	}
 	if len(good) > 0 { // Only a smaller ring can succeed where these failed.
 		ring := s.ring(good[0].degrees)

@@ -92,7 +92,7 @@ func (s *search) placeTrees(
 
 		slots := t.Client.Slots
 		d, err = s.evaluateTrees(ctx, e, t)
-		if err == nil && !d.Manifest.NeedsRerun() || err != nil && !errors.Is(err, spec.ErrModel) {
+		if err == nil && d.ProvenEverywhere() || err != nil && !errors.Is(err, spec.ErrModel) {
 			why = fmt.Sprintf(", because they have at most %d leaves and depth %d",
 				small.leaves, small.depth)
 			return d, fmt.Sprintf(onNode, spec.EdgesModel, why, "their thresholds"), err
