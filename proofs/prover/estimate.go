@@ -98,7 +98,7 @@ func countWork(s *identity.System, openingSize int) ([5]work, error) {
 	words := make([]int64, len(s.Groups))
 	var wordsMost, residues, summands int64
 	for i, g := range s.Groups {
-		words[i] = int64(wordCount(max(0, s.CombinationBound(g).BitLen()-boundExcess)))
+		words[i] = usualWords(s, g)
 		wordsMost = max(wordsMost, words[i])
 		residues += words[i] * int64(g.Combinations()) * n
 	}
@@ -127,6 +127,11 @@ func countWork(s *identity.System, openingSize int) ([5]work, error) {
 			perOpened: int64(openingSize),
 		},
 	}, nil
+}
+
+// usualWords estimates the number of words in which a group's combinations are computed.
+func usualWords(s *identity.System, g identity.Group) int64 {
+	return int64(wordCount(max(0, s.CombinationBound(g).BitLen()-boundExcess)))
 }
 
 // widths returns the sum of the widths of the polynomials' coefficients, signs included.

@@ -22,6 +22,20 @@ func ProofBytes(s *identity.System, openingSize int) (int, error) {
 	return shape.BytesMax(), nil
 }
 
+// LeastBytes estimates the memory that a proof of a System needs however small Config.MemoryMax is,
+// and with its whole witness in a file: for the public polynomials, the residues of the combinations
+// and the quotients.
+func LeastBytes(s *identity.System) int64 {
+	polys := int64(s.Wires + len(s.Polys) - s.Quotients)
+	for _, g := range s.Groups {
+		polys += usualWords(s, g) * int64(g.Combinations()*(s.HBlocks+1))
+	}
+
+	const coefficientBytes, projectionBytes = 8, 16 * protocol.Rows
+	projections := projectionBytes * int64(len(s.Polys)-s.Wires)
+	return coefficientBytes*polys*int64(s.Plan.Params.N()) + projections
+}
+
 // HeldBytes returns how many bytes each task of a [Batch] holds at most while the others work,
 // beside its witness and its public polynomials: the caller must budget that much for every task.
 func HeldBytes(s *identity.System) int64 {

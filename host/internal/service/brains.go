@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
@@ -23,6 +25,8 @@ type Brains struct {
 	registry *registry.Registry
 	blobs    *Blobs
 	sections *sectionCache
+	// proofLimits lack the deadline, which is the policy's.
+	proofLimits worker.ProofLimits
 }
 
 var _ cerberusv1connect.BrainServiceHandler = (*Brains)(nil)
@@ -94,7 +98,31 @@ func (b *Brains) check(
 	if err != nil {
 		return nil, registrationRefusal(err)
 	}
+	if err := b.checkProofs(ctx, checked); err != nil {
+		return nil, registrationRefusal(err)
+	}
 	return checked, nil
+}
+
+// checkProofs refuses a module whose proofs this node could not make in time, or within its memory.
+// Otherwise every question would occupy a prover, and then fail.
+func (b *Brains) checkProofs(ctx context.Context, c *registry.Checked) error {
+	limits, proves := b.proofLimits, false
+	err := b.read(ctx, func(v *state.View) error {
+		limits.Deadline = time.Duration(v.Policy().ProofDeadlineMS) * time.Millisecond
+		proves = !v.Setup().IsZero()
+		return nil
+	})
+	if err != nil || !proves || c.Manifest.NeedsRerun() {
+		return err
+	}
+
+	for _, v := range c.Variants {
+		if err := limits.Check(v.Compiled.Plan); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkLevel refuses a module that older members of the cluster could not read.

@@ -58,6 +58,8 @@ func sentinelReasons() []sentinelReason {
 		{registry.ErrPlan, api.PlanFailed},
 		{registry.ErrVersion, api.PlanFailed},
 		{registry.ErrMemory, api.TaskResources},
+		{worker.ErrProofMemory, api.TaskResources},
+		{worker.ErrProofTime, api.ModuleRefused},
 		{registry.ErrNoise, api.PlanImprecise},
 		{registry.ErrArgs, api.UnknownArguments},
 		{abi.ErrManifest, api.ManifestInvalid},

@@ -46,6 +46,9 @@ type Config struct {
 	Engines []string
 	// Workers is how many tasks the node runs at once; 0 if it runs none.
 	Workers int
+	// Cores and MemoryBytes are the node's. They limit the proofs of the Brains that it registers.
+	Cores       int
+	MemoryBytes int64
 	// Ready returns nil, or why the node takes no tasks now.
 	Ready func() error
 	// Uploaded, if not nil, is told of every key set that was uploaded.
@@ -88,6 +91,7 @@ func New(cfg Config) *Service {
 		Blobs: blobs,
 		Brains: &Brains{
 			base: f, registry: cfg.Registry, blobs: blobs, sections: newSectionCache(),
+			proofLimits: worker.ProofLimits{Cores: cfg.Cores, MemoryBytes: cfg.MemoryBytes},
 		},
 		Tasks: &Tasks{
 			base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,

@@ -195,9 +195,6 @@ func (d *draft) sign(proof []byte, with Proving) (Proof, error) {
 	return d.proof, nil
 }
 
-// usualOpeningSize is the size of the setup that [Worker.ProofTime] assumes without a prover.
-const usualOpeningSize = 8192
-
 // ProofTime returns about how long a proof of a task takes, on one core of this machine.
 func (w *Worker) ProofTime(ctx context.Context, t Task, with Proving) (time.Duration, error) {
 	s, err := w.subject(ctx, t, with)

@@ -5,13 +5,12 @@ import (
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/proofs/attest"
-	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/prover"
 )
 
 const (
-	// openingSize is that of the usual setups. Proofs under smaller ones are somewhat larger.
-	openingSize = 8192
+	// usualOpeningSize is that of the usual setups. Proofs under smaller ones are somewhat larger.
+	usualOpeningSize = 8192
 	// roomPlans is how many Plans the size of a bundle is known of.
 	roomPlans = 4096
 )
@@ -32,13 +31,11 @@ func (w *Worker) Room(ctx context.Context, t Task, proof bool) (int64, error) {
 		return outputs, nil
 	}
 	size, err := w.proofs.Get(ctx, v.PlanDigest, func(context.Context) (int64, int64, error) {
-		system, err := identity.Build(plan, identity.Options{
-			CommittedKeys: !plan.KeyNeed().IsEmpty(), Version: prover.Versions()[0],
-		})
+		system, err := newestSystem(plan)
 		if err != nil {
 			return 0, 0, err
 		}
-		size, err := prover.ProofBytes(system, openingSize)
+		size, err := prover.ProofBytes(system, usualOpeningSize)
 		return int64(size), 1, err
 	})
 	if err != nil {
