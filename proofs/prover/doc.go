@@ -29,7 +29,7 @@
 //     scaled ones are copied. A constant in X^gap gets a shorter transform, and from a gap of 16 on
 //     its values stay short in products (source.go, evaluator.go).
 //
-// Most of the time then goes into commitments, in proportion to the bits of wires and quotients.
+// Most of the time then goes into commitments, in proportion to the bits of the wires.
 //
 // # Memory
 //
@@ -47,8 +47,9 @@
 //
 // The prover does not trust the witness: System.Check runs first, and a witness that violates the
 // identities or exceeds the bounds of an honest run is rejected with identity.ErrWitness. A faulty
-// kernel would yield a proof that cannot be opened, never a false one. Proofs do not hide the
-// witness; package opening documents what an opening reveals.
+// kernel would yield a proof that cannot be opened, never a false one, and from version 2 the prover
+// notices that itself. Proofs do not hide the witness; package opening documents what an opening
+// reveals.
 //
 // The package does not run Plans; an engine records the witness.
 package prover
