@@ -272,7 +272,9 @@ func TestKeySetsAreCommitted(t *testing.T) {
 	version := n.Install(1, hosttest.Square(t, "square"))
 	c := n.Stranger()
 	q, req := proofRequest(t, c, version)
-	c.Await(submit(t, c, c.Request(1, version, q)))
+	first := c.Request(1, version, q)
+	first.Attestation, first.ProofVersion = req.GetAttestation(), req.GetProofVersion()
+	c.AwaitSettled(submit(t, c, first))
 	awaitMetric(t, n, "cerberus_key_sets_committed", "1")
 	again := func() *cerberusv1.Task {
 		t.Helper()

@@ -28,11 +28,20 @@ func newAskers(t *testing.T, before func(context.Context) error) (*hosttest.Node
 	t.Helper()
 	began := time.Now()
 	clock := func() time.Time { return began.Add(time.Since(began) / 1000) }
-	n := provingNode(t, hosttest.Setup(t), clock, before, nil)
+	var prepared atomic.Bool
+	n := provingNode(t, hosttest.Setup(t), clock, func(ctx context.Context) error {
+		if !prepared.Load() {
+			return nil
+		}
+		return before(ctx)
+	}, nil)
 	a := &askers{Client: n.Stranger(), version: n.Install(1, hosttest.Square(t, "square"))}
 	a.question, _ = proofRequest(t, a.Client, a.version)
-	a.Await(submit(t, a.Client, a.Request(1, a.version, a.question)))
+
+	// Proofs with and without commitments to the keys would not share a batch.
+	a.AwaitSettled(a.ask(t, identity.Batched, false))
 	awaitMetric(t, n, "cerberus_key_sets_committed", "1")
+	prepared.Store(true)
 	return n, a
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"runtime"
 	"time"
@@ -200,11 +199,11 @@ func (m *Miner) Wake() {
 // Drain takes no more tasks, and returns when those that run have ended or ctx has.
 func (m *Miner) Drain(ctx context.Context) { m.scheduler.Drain(ctx) }
 
-// CommitKeys asks for commitments to the key set of a task, for the version of proofs that the
-// newest clients get.
-func (m *Miner) CommitKeys(d abi.Digest) {
+// CommitKeys asks for commitments to the key set of a task, whose client knows proofs up to a
+// version.
+func (m *Miner) CommitKeys(d abi.Digest, known uint32) {
 	if commits := m.attester.commits.Load(); commits != nil {
-		commits.want(keysFor{d, m.attester.version(math.MaxUint32)})
+		commits.want(keysFor{d, m.attester.version(known)})
 	}
 }
 

@@ -70,11 +70,11 @@ type rates [unitCount]float64
 func ratesOf(path kernel.Path) rates {
 	switch path {
 	case kernel.IFMA:
-		return rates{5.1, 0.903, 0.475, 24.2, 6.72, 936, 13.4, 458, 76268}
+		return rates{5.1, 0.903, 0.475, 24.2, 6.72, 936, 13.4, 458, 53400}
 	case kernel.AVX2:
-		return rates{7.57, 0.675, 0.416, 35, 1.11, 2017, 8.75, 0, 78326}
+		return rates{7.57, 0.675, 0.416, 35, 1.11, 2017, 8.75, 0, 54800}
 	default:
-		return rates{14.3, 3.73, 0.642, 44.2, 21.4, 3642, 10.5, 520, 69372}
+		return rates{14.3, 3.73, 0.642, 44.2, 21.4, 3642, 10.5, 520, 59000}
 	}
 }
 

@@ -41,7 +41,7 @@ type Tasks struct {
 	// prepares has a seat for each submission whose inputs are being looked at.
 	prepares chan struct{}
 	// onKeySet points to [Config.Submitted], because Tasks must stay comparable.
-	onKeySet *func(abi.Digest)
+	onKeySet *func(abi.Digest, uint32)
 	// serving ends when the node stops; streams end with it.
 	serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
@@ -86,9 +86,7 @@ func (b *Tasks) SubmitTask(
 	if err != nil {
 		return nil, err
 	}
-	if b.onKeySet != nil && *b.onKeySet != nil && len(req.GetKeySet()) == len(abi.Digest{}) {
-		(*b.onKeySet)(abi.Digest(req.GetKeySet()))
-	}
+	b.announceKeys(req)
 	out := &cerberusv1.SubmitTaskResponse{}
 	err = b.read(ctx, func(v *state.View) error {
 		t, ok := v.Task(resp.Task)
@@ -99,6 +97,15 @@ func (b *Tasks) SubmitTask(
 		return nil
 	})
 	return out, err
+}
+
+// announceKeys reports the key set of a task that asks for a proof. Committing to a key set takes
+// seconds, and other tasks gain nothing from it.
+func (b *Tasks) announceKeys(req *cerberusv1.SubmitTaskRequest) {
+	proven := req.GetAttestation() == cerberusv1.AttestationPolicy_ATTESTATION_POLICY_PROOF
+	if proven && *b.onKeySet != nil && len(req.GetKeySet()) == len(abi.Digest{}) {
+		(*b.onKeySet)(abi.Digest(req.GetKeySet()), req.GetProofVersion())
+	}
 }
 
 // waitingTask shows a task to a client that may wait for its proof.
