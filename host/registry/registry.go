@@ -134,13 +134,23 @@ type Checked struct {
 // Errors wrap one of this package's, abi.ErrModule, abi.ErrManifest, an error of Blobs, or
 // the context's.
 func (r *Registry) Check(ctx context.Context, module abi.Digest) (*Checked, error) {
-	return r.check(ctx, module, r.cfg.Versions[:1], math.MaxInt)
+	return r.check(ctx, module, r.cfg.Versions[:1], Admission{Level: math.MaxInt})
 }
 
-// CheckAt is [Registry.Check] for a cluster of a level: it compiles with all versions that may be
+// Admission has the terms on which a cluster registers Plans.
+type Admission struct {
+	// Level is the cluster's.
+	Level int
+	// Provable, if not nil, refuses a Plan whose proofs would cost too much. It is not asked about a
+	// Brain that is checked by a rerun.
+	Provable func(*fhe.Plan) error
+}
+
+// CheckAt is [Registry.Check] for a cluster: it compiles with all versions that may be
 // registered there, so that clients of older releases can ask, too. One that cannot make a Plan is
 // left out if another one can: also the one for many questions, for which not every Brain has room.
-func (r *Registry) CheckAt(ctx context.Context, module abi.Digest, level int) (*Checked, error) {
+func (r *Registry) CheckAt(ctx context.Context, module abi.Digest, at Admission) (*Checked, error) {
+	level := at.Level
 	lacks := func(v squeeze.Version) bool { return !slices.Contains(r.cfg.Versions, v) }
 	versions := slices.DeleteFunc(squeeze.VersionsAt(level), lacks)
 	if len(versions) == 0 {
@@ -148,11 +158,11 @@ func (r *Registry) CheckAt(ctx context.Context, module abi.Digest, level int) (*
 			ErrVersion, r.cfg.Versions, level, squeeze.VersionsAt(level))
 	}
 	many := slices.DeleteFunc(squeeze.ManyAt(level), lacks)
-	return r.check(ctx, module, append(many, versions...), level)
+	return r.check(ctx, module, append(many, versions...), at)
 }
 
 func (r *Registry) check(
-	ctx context.Context, module abi.Digest, versions []squeeze.Version, level int,
+	ctx context.Context, module abi.Digest, versions []squeeze.Version, at Admission,
 ) (*Checked, error) {
 	select {
 	case r.checks <- struct{}{}:
@@ -172,7 +182,7 @@ func (r *Registry) check(
 		return c, nil
 	}
 	for _, args := range c.Manifest.Combinations() {
-		list, err := r.variants(ctx, m, args, versions, level)
+		list, err := r.variants(ctx, m, args, versions, at)
 		if err == nil {
 			err = r.again(ctx, m, list[0])
 		}
@@ -187,7 +197,7 @@ func (r *Registry) check(
 // variants returns the Plans that some versions make of a combination, those of the last one first,
 // or an error if none makes one for a single question.
 func (r *Registry) variants(
-	ctx context.Context, m *loaded, args abi.Args, versions []squeeze.Version, level int,
+	ctx context.Context, m *loaded, args abi.Args, versions []squeeze.Version, at Admission,
 ) ([]*Variant, error) {
 	rec, err := r.record(ctx, m, args)
 	if err != nil {
@@ -204,7 +214,7 @@ func (r *Registry) variants(
 		}
 		tried[version.For(rec.prog)] = true
 		var v *Variant
-		if v, err = r.checked(ctx, rec, version, level); ctx.Err() != nil {
+		if v, err = r.checked(ctx, rec, version, at.Level); ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		if err != nil || slices.ContainsFunc(list, func(have *Variant) bool {
@@ -212,6 +222,13 @@ func (r *Registry) variants(
 		}) {
 			continue
 		}
+		if at.Provable != nil && !v.NeedsRerun {
+			err = at.Provable(v.Compiled.Plan)
+		}
+		if err != nil {
+			continue
+		}
+
 		light := *v
 		light.Compiled = &fhe.Compiled{
 			Plan: v.Compiled.Plan, Squeezer: v.Compiled.Squeezer, Unit: v.Compiled.Unit,

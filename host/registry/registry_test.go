@@ -179,17 +179,43 @@ func TestCheckRefuses(t *testing.T) {
 	}
 }
 
+// A Plan whose proofs cost too much is left out, and refuses the module only if it is the last.
+func TestUnprovablePlansAreLeftOut(t *testing.T) {
+	m := memory{}
+	d := m.put(hosttest.Square(t, "square"))
+	errCost := errors.New("too dear")
+	for affordable := range 2 {
+		asked := 0
+		checked, err := newRegistry(t, m, nil).CheckAt(t.Context(), d, registry.Admission{
+			Level: 3,
+			Provable: func(*fhe.Plan) error {
+				if asked++; asked > affordable {
+					return errCost
+				}
+				return nil
+			},
+		})
+
+		if affordable == 0 && !errors.Is(err, errCost) {
+			t.Errorf("no Plan is affordable: %v", err)
+		}
+		if affordable == 1 && (err != nil || asked < 2 || len(checked.Variants) != 1) {
+			t.Errorf("one of %d Plans is affordable: %v", asked, err)
+		}
+	}
+}
+
 // A cluster of the newest level registers a second Plan, for many questions. Where a Brain has no
 // room for them there is one Plan.
 func TestCheckForManyQuestions(t *testing.T) {
 	m := memory{}
 	d := m.put(hosttest.Square(t, "square"))
 	r := newRegistry(t, m, nil)
-	before, err := r.CheckAt(t.Context(), d, 2)
+	before, err := r.CheckAt(t.Context(), d, registry.Admission{Level: 2})
 	if err != nil || len(before.Variants) != len(squeeze.VersionsAt(2)) {
 		t.Fatalf("level 2: %d Plans, %v", len(before.Variants), err)
 	}
-	after, err := r.CheckAt(t.Context(), d, 3)
+	after, err := r.CheckAt(t.Context(), d, registry.Admission{Level: 3})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,12 +240,12 @@ func TestBackwardBoundsNeedTheirLevel(t *testing.T) {
 	r := newRegistry(t, m, nil)
 
 	for range 2 {
-		_, err := r.CheckAt(t.Context(), d, level.BackwardBounds-1)
+		_, err := r.CheckAt(t.Context(), d, registry.Admission{Level: level.BackwardBounds-1})
 		if !errors.Is(err, registry.ErrNoise) || !strings.Contains(err.Error(), "cluster level 9") {
 			t.Fatalf("the level before: %v", err)
 		}
 
-		checked, err := r.CheckAt(t.Context(), d, level.BackwardBounds)
+		checked, err := r.CheckAt(t.Context(), d, registry.Admission{Level: level.BackwardBounds})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -235,7 +261,7 @@ func TestBootstrappingNeedsMemory(t *testing.T) {
 	d := m.put(hosttest.Attach(t, hosttest.SquareCode(), manifest))
 	for limit, want := range map[int64]error{1 << 10: registry.ErrMemory, 1 << 30: nil} {
 		r := newRegistry(t, m, func(c *registry.Config) { c.MemoryBytes = limit })
-		if _, err := r.CheckAt(t.Context(), d, 6); !errors.Is(err, want) {
+		if _, err := r.CheckAt(t.Context(), d, registry.Admission{Level: 6}); !errors.Is(err, want) {
 			t.Errorf("registration with %d bytes: %v", limit, err)
 		}
 		if _, err := r.Variant(t.Context(), d, nil, abi.Digest{}); !errors.Is(err, want) {

@@ -155,3 +155,16 @@ func BenchmarkCommitReference(b *testing.B) {
 		}
 	}
 }
+
+func TestPanicReachesTheCaller(t *testing.T) {
+	defer func() {
+		if cause := recover(); cause != "broken" {
+			t.Errorf("recovered %v", cause)
+		}
+	}()
+	sideBySide(3, func(i int) {
+		if i == 2 {
+			panic("broken")
+		}
+	})
+}

@@ -80,12 +80,7 @@ func (p fixedPoints) multiExp(scalars []fr.Element, workers int) bn254.G1Jac {
 			sums[at] = a.total()
 		}
 	}
-	var others sync.WaitGroup
-	for range min(workers, scalarDigits) - 1 {
-		others.Go(work)
-	}
-	work()
-	others.Wait()
+	sideBySide(min(workers, scalarDigits), func(int) { work() })
 	total := sums[scalarDigits-1]
 	for at := scalarDigits - 2; at >= 0; at-- {
 		for range scalarBits {
@@ -94,6 +89,29 @@ func (p fixedPoints) multiExp(scalars []fr.Element, workers int) bn254.G1Jac {
 		total.AddAssign(&sums[at])
 	}
 	return total
+}
+
+// sideBySide calls do with 0 to n-1 at the same time, and at least with 0. A panic continues in the
+// caller, where it ends one proof instead of the process.
+func sideBySide(n int, do func(i int)) {
+	var failure atomic.Pointer[any]
+	var others sync.WaitGroup
+	for i := 1; i < n; i++ {
+		others.Go(func() {
+			defer func() {
+				if cause := recover(); cause != nil {
+					failure.Store(&cause)
+				}
+			}()
+			do(i)
+		})
+	}
+
+	do(0)
+	others.Wait()
+	if cause := failure.Load(); cause != nil {
+		panic(*cause) //nolint:forbidigo // it only changes its goroutine
+	}
 }
 
 // everyCore is the number of workers where nobody says otherwise.

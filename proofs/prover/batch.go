@@ -15,8 +15,6 @@ import (
 // BatchMax is how many tasks a [Batch] has at most.
 const BatchMax = 1 << protocol.DepthMax
 
-var errInvalidOpening = errors.New("this machine computed an invalid opening")
-
 // Batch generates the proofs of several tasks with one opening, which dominates the time for a Plan
 // with few steps. All tasks run one Plan, and their Systems have version 2 or later. Each task gets its own
 // proof, even if others fail. A Batch is used once.
@@ -151,7 +149,7 @@ func (b *Batch) challenge() {
 func (b *Batch) open() {
 	began := b.prover.cfg.Now()
 	opening, paths, err := b.openRoot()
-	if errors.Is(err, errInvalidOpening) && b.blame() && b.first() != nil {
+	if errors.Is(err, ErrFault) && b.blame() && b.first() != nil {
 		opening, paths, err = b.openRoot()
 	}
 	b.opening = b.prover.cfg.Now().Sub(began)
@@ -179,7 +177,7 @@ func (b *Batch) openRoot() (opening []byte, paths [][]folded, err error) {
 	}
 
 	if err := setup.Check(root.C, public, root.S, opening); err != nil {
-		return nil, paths, fmt.Errorf("%w: %w", errInvalidOpening, err)
+		return nil, paths, fmt.Errorf("%w: %w", ErrFault, err)
 	}
 	return opening, paths, nil
 }

@@ -154,7 +154,7 @@ func TestBatchWithholdsAnInvalidOpening(t *testing.T) {
 	p := newProver(t, Config{Setup: miscomputing{groth16}})
 	for count := 1; count <= 2; count++ {
 		for i, got := range newBatch(t, p, tasks(t, groth16, count)).Prove() {
-			if !errors.Is(got.Err, errInvalidOpening) || got.Proof != nil {
+			if !errors.Is(got.Err, ErrFault) || got.Proof != nil {
 				t.Errorf("task %d of %d: %d bytes, error %v", i, count, len(got.Proof), got.Err)
 			}
 		}

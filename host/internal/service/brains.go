@@ -27,6 +27,7 @@ type Brains struct {
 	sections *sectionCache
 	// proofLimits lack the deadline, which is the policy's.
 	proofLimits worker.ProofLimits
+	mines       bool
 }
 
 var _ cerberusv1connect.BrainServiceHandler = (*Brains)(nil)
@@ -94,35 +95,29 @@ func (b *Brains) check(
 	if err := checkLevel(need, level); err != nil {
 		return nil, err
 	}
-	checked, err := b.registry.CheckAt(ctx, module, level)
+	admission, err := b.admission(ctx, level)
 	if err != nil {
-		return nil, registrationRefusal(err)
+		return nil, err
 	}
-	if err := b.checkProofs(ctx, checked); err != nil {
+	checked, err := b.registry.CheckAt(ctx, module, admission)
+	if err != nil {
 		return nil, registrationRefusal(err)
 	}
 	return checked, nil
 }
 
-// checkProofs refuses a module whose proofs this node could not make in time, or within its memory.
-// Otherwise every question would occupy a prover, and then fail.
-func (b *Brains) checkProofs(ctx context.Context, c *registry.Checked) error {
-	limits, proves := b.proofLimits, false
+// admission excludes Plans whose proofs this node could not make in time, or within its memory:
+// every question would occupy its prover, and then fail. A node that proves nothing cannot judge.
+func (b *Brains) admission(ctx context.Context, level int) (registry.Admission, error) {
+	admission, limits := registry.Admission{Level: level}, b.proofLimits
 	err := b.read(ctx, func(v *state.View) error {
-		limits.Deadline = time.Duration(v.Policy().ProofDeadlineMS) * time.Millisecond
-		proves = !v.Setup().IsZero()
+		if b.mines && !v.Setup().IsZero() {
+			limits.Deadline = time.Duration(v.Policy().ProofDeadlineMS) * time.Millisecond
+			admission.Provable = limits.Check
+		}
 		return nil
 	})
-	if err != nil || !proves || c.Manifest.NeedsRerun() {
-		return err
-	}
-
-	for _, v := range c.Variants {
-		if err := limits.Check(v.Compiled.Plan); err != nil {
-			return err
-		}
-	}
-	return nil
+	return admission, err
 }
 
 // checkLevel refuses a module that older members of the cluster could not read.

@@ -93,6 +93,7 @@ func New(cfg Config) *Service {
 		Brains: &Brains{
 			base: f, registry: cfg.Registry, blobs: blobs, sections: newSectionCache(),
 			proofLimits: worker.ProofLimits{Cores: cfg.Cores, MemoryBytes: cfg.MemoryBytes},
+			mines:       cfg.Workers > 0,
 		},
 		Tasks: &Tasks{
 			base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,

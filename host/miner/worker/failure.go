@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/proofs/prover"
 )
 
 // Cause is a stable code for why a task failed. The codes match the replicated state's failure
@@ -69,7 +70,10 @@ func engineFailure(ctx context.Context, doing string, err error) error {
 		errors.Is(err, fhe.ErrMissingKey) {
 		return fmt.Errorf("%s: %w", doing, err)
 	}
-	return &Error{Cause: CauseEngine, Err: fmt.Errorf("%s: %w", doing, err)}
+	return &Error{
+		Cause: CauseEngine, Retryable: errors.Is(err, prover.ErrFault),
+		Err: fmt.Errorf("%s: %w", doing, err),
+	}
 }
 
 // classify turns an error of the packages below into a failure.

@@ -29,10 +29,19 @@ type ProofLimits struct {
 // Check returns [ErrProofTime] or [ErrProofMemory], with the estimate, unless a proof of a Plan
 // fits the limits. A Plan that has no proofs at all passes, because a rerun can still check it.
 func (l ProofLimits) Check(plan *fhe.Plan) error {
-	system, err := newestSystem(plan)
-	if errors.Is(err, identity.ErrBound) {
+	err := l.check(plan)
+	switch {
+	case errors.Is(err, identity.ErrBound):
 		return nil
+	case errors.Is(err, fhe.ErrLimit):
+		return fmt.Errorf("%w: %w; simplify the Brain", ErrProofTime, err)
+	default:
+		return err
 	}
+}
+
+func (l ProofLimits) check(plan *fhe.Plan) error {
+	system, err := newestSystem(plan)
 	if err != nil {
 		return err
 	}
