@@ -5,10 +5,15 @@ package formulatest
 import (
 	"fmt"
 	"math"
-	"math/rand/v2"
 
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc"
 )
+
+// Random is a seeded generator, such as that of math/rand/v2.
+type Random interface {
+	Float64() float64
+	IntN(n int) int
+}
 
 // An instruction applies an operation to two earlier values. Before that, shape may reduce the
 // second to its sum or its last element, or swap its halves.
@@ -52,7 +57,7 @@ type Formula struct {
 }
 
 // New returns a formula of real inputs.
-func New(random *rand.Rand) *Formula {
+func New(random Random) *Formula {
 	f := &Formula{Accuracy: 1, row: []float64{random.Float64(), -random.Float64()}}
 	for i := range f.ranges {
 		low := 4*random.Float64() - 3
@@ -74,7 +79,7 @@ func New(random *rand.Rand) *Formula {
 }
 
 // NewWhole returns a secret formula of whole inputs, and reports whether its result must be whole.
-func NewWhole(random *rand.Rand) (f *Formula, whole bool) {
+func NewWhole(random Random) (f *Formula, whole bool) {
 	f = &Formula{
 		Secret: true, Accuracy: 1, row: []float64{1, -1}, encrypted: 1 + random.IntN(4), whole: true,
 	}
@@ -146,7 +151,7 @@ func (f *Formula) Plain(a, b []float64) []float64 {
 }
 
 // Draw returns inputs whose elements are often at the ends of their range.
-func (f *Formula) Draw(random *rand.Rand) (a, b []float64) {
+func (f *Formula) Draw(random Random) (a, b []float64) {
 	var inputs [2][2]float64
 	for i, limits := range f.ranges {
 		for j := range inputs[i] {

@@ -22,17 +22,41 @@ func Operations() []Operation {
 		{func(x, y v, c f) v { return x.Mul(c).Sub(y) }, func(x, y, c f) f { return x*c - y }},
 		{func(x, _ v, c f) v { return x.Neg().Add(c) }, func(x, _, c f) f { return c - x }},
 		{func(x, y v, _ f) v { return x.Mul(y) }, func(x, y, _ f) f { return x * y }},
-		{func(x, _ v, c f) v { return x.Sub(c).Square() }, func(x, _, c f) f { return (x - c) * (x - c) }},
-		{func(x, y v, c f) v { return x.Div(y.Abs().Add(c)) }, func(x, y, c f) f { return x / (math.Abs(y) + c) }},
+		{
+			func(x, _ v, c f) v { return x.Sub(c).Square() },
+			func(x, _, c f) f { return (x - c) * (x - c) },
+		},
+		{
+			func(x, y v, c f) v { return x.Div(y.Abs().Add(c)) },
+			func(x, y, c f) f { return x / (math.Abs(y) + c) },
+		},
 		{func(x, y v, _ f) v { return x.Max(y) }, func(x, y, _ f) f { return max(x, y) }},
 		{func(x, y v, _ f) v { return x.Min(y) }, func(x, y, _ f) f { return min(x, y) }},
 		{func(x, _ v, c f) v { return x.Clamp(-c, c) }, func(x, _, c f) f { return min(max(x, -c), c) }},
-		{func(x, _ v, _ f) v { return x.Abs().Sqrt() }, func(x, _, _ f) f { return math.Sqrt(math.Abs(x)) }},
-		{func(x, _ v, c f) v { return x.Square().Add(c).Log() }, func(x, _, c f) f { return math.Log(x*x + c) }},
-		{func(x, _ v, _ f) v { return x.Square().Neg().Exp() }, func(x, _, _ f) f { return math.Exp(-x * x) }},
-		{func(x, _ v, _ f) v { return x.Sigmoid() }, func(x, _, _ f) f { return (1 + math.Tanh(x/2)) / 2 }},
-		{func(x, y v, c f) v { return x.Div(y.Square().Add(c)) }, func(x, y, c f) f { return x / (y*y + c) }},
-		{func(x, _ v, c f) v { return x.Square().Add(c).Sqrt() }, func(x, _, c f) f { return math.Sqrt(x*x + c) }},
+		{
+			func(x, _ v, _ f) v { return x.Abs().Sqrt() },
+			func(x, _, _ f) f { return math.Sqrt(math.Abs(x)) },
+		},
+		{
+			func(x, _ v, c f) v { return x.Square().Add(c).Log() },
+			func(x, _, c f) f { return math.Log(x*x + c) },
+		},
+		{
+			func(x, _ v, _ f) v { return x.Square().Neg().Exp() },
+			func(x, _, _ f) f { return math.Exp(-x * x) },
+		},
+		{
+			func(x, _ v, _ f) v { return x.Sigmoid() },
+			func(x, _, _ f) f { return (1 + math.Tanh(x/2)) / 2 },
+		},
+		{
+			func(x, y v, c f) v { return x.Div(y.Square().Add(c)) },
+			func(x, y, c f) f { return x / (y*y + c) },
+		},
+		{
+			func(x, _ v, c f) v { return x.Square().Add(c).Sqrt() },
+			func(x, _, c f) f { return math.Sqrt(x*x + c) },
+		},
 		{func(x, _ v, _ f) v { return x.Pow(3) }, func(x, _, _ f) f { return x * x * x }},
 		{func(x, _ v, _ f) v { return x.Map(math.Atan) }, func(x, _, _ f) f { return math.Atan(x) }},
 		{
@@ -54,7 +78,10 @@ func wholeOperations() []Operation {
 		{func(x, y v, _ f) v { return x.Add(y) }, func(x, y, _ f) f { return x + y }},
 		{func(x, y v, c f) v { return x.Mul(c).Sub(y) }, func(x, y, c f) f { return x*c - y }},
 		{func(x, y v, _ f) v { return x.Mul(y) }, func(x, y, _ f) f { return x * y }},
-		{func(x, _ v, c f) v { return x.Sub(c).Square() }, func(x, _, c f) f { return (x - c) * (x - c) }},
+		{
+			func(x, _ v, c f) v { return x.Sub(c).Square() },
+			func(x, _, c f) f { return (x - c) * (x - c) },
+		},
 		{func(x, y v, _ f) v { return x.Max(y) }, func(x, y, _ f) f { return max(x, y) }},
 		{func(x, y v, _ f) v { return x.Abs().Min(y) }, func(x, y, _ f) f { return min(math.Abs(x), y) }},
 		{func(x, _ v, c f) v { return x.Clamp(-c, c) }, func(x, _, c f) f { return min(max(x, -c), c) }},

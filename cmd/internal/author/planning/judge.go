@@ -172,7 +172,9 @@ func (c *candidate) fitExcess(sealed bool) (index int, ratio float64) {
 // deviationExcess is the ratio of [candidate.fitExcess] before a manifest rounds it up. Unlike that
 // rounding, it is nearly the same for all layouts with the candidate's degrees.
 func (c *candidate) deviationExcess() float64 {
-	_, ratio := worstOutput(c.Outputs, func(i int) float64 { return c.Outputs[i].deviation() * c.Outputs[i].Unit })
+	_, ratio := worstOutput(c.Outputs, func(i int) float64 {
+		return c.Outputs[i].deviation() * c.Outputs[i].Unit
+	})
 	return ratio
 }
 

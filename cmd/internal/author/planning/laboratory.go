@@ -148,7 +148,9 @@ func (lab *laboratory) searchAll(ctx context.Context) ([]*trial, error) {
 func isLastResort(params string) bool { return params == lastResort }
 
 // searchVariant returns a trial that passes, or else an [*inaccurateError] or a mistake.
-func (lab *laboratory) searchVariant(ctx context.Context, variant int, sets []string) (*trial, error) {
+func (lab *laboratory) searchVariant(
+	ctx context.Context, variant int, sets []string,
+) (*trial, error) {
 	usual := &search{laboratory: lab, variant: variant, sets: sets, useless: math.Inf(1)}
 	if len(sets) > 1 {
 		usual.sets = slices.DeleteFunc(slices.Clone(sets), isLastResort)
@@ -206,8 +208,8 @@ func (lab *laboratory) advice() error {
 	return &MistakeError{strings.Join(lines, "\n")}
 }
 
-// cause names what adds most to an output's error, if that is a series or a seal's rounding. It also
-// says if the error takes the costly parameter set.
+// cause names what adds most to an output's error, if that is a series or a seal's rounding. It
+// also says if the error takes the costly parameter set.
 func (t *trial) cause(index int) string {
 	o := t.Outputs[index]
 	if t.seal != nil && t.encryption[index] > o.fitError(true) {

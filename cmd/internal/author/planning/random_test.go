@@ -75,8 +75,8 @@ func TestRandomFormulasKeepTheirStatedErrors(t *testing.T) {
 	}
 }
 
-// shares are the largest ratios of an error to the stated one. That of room is for a cheating node's
-// distance from the plain result, before rounding.
+// shares are the largest ratios of an error to the stated one. That of room is for a cheating
+// node's distance from the plain result, before rounding.
 type shares struct{ plain, honest, cheating, room float64 }
 
 // A randomBrain is a planned formula, as a client and a node have it.
@@ -196,7 +196,8 @@ func (r *randomBrain) encode(a, b []float64) *question {
 	}
 
 	q.inputs = sure(run.Inputs())
-	q.plain = sure(fhe.EvalWithin(r.program, r.model, q.inputs, r.manifest.Outputs, r.compiled.FactorMax))
+	q.plain = sure(fhe.EvalWithin(r.program, r.model, q.inputs, r.manifest.Outputs,
+		r.compiled.FactorMax))
 
 	decoder := stated.Decoder{Manifest: r.manifest, ErrorRun: r.decode}
 	centre := sure(r.decode(q.plain, nil))
@@ -206,7 +207,9 @@ func (r *randomBrain) encode(a, b []float64) *question {
 }
 
 // decode makes an error run if it gets radii.
-func (r *randomBrain) decode(values stated.Scores, radii map[string]float64) (hostcall.Answer, error) {
+func (r *randomBrain) decode(
+	values stated.Scores, radii map[string]float64,
+) (hostcall.Answer, error) {
 	run, err := hostcall.NewDecode(abi.Digest{}, r.manifest, nil, values)
 	if err == nil && radii != nil {
 		err = run.SetRadii(radii)
@@ -220,7 +223,7 @@ func (r *randomBrain) decode(values stated.Scores, radii map[string]float64) (ho
 	return run.Answer()
 }
 
-// share returns the largest ratio of an answer's error to the stated one, and fails if it is above 1.
+// share returns the largest ratio of an answer's error to the stated one, and fails above 1.
 func (q *question) share(values stated.Scores, errs stated.Spread) (largest float64) {
 	if errs.Err != nil {
 		q.t.Fatalf("%s has no stated error: %v", q.request, errs.Err)

@@ -177,7 +177,9 @@ func (s *search) cheapest(ctx context.Context, usual *candidate, work int64) (*t
 	return s.cheapestOf(ctx, candidates, work)
 }
 
-func (s *search) cheapestOf(ctx context.Context, candidates []*candidate, work int64) (*trial, error) {
+func (s *search) cheapestOf(
+	ctx context.Context, candidates []*candidate, work int64,
+) (*trial, error) {
 	var trials []*trial
 	for _, c := range candidates {
 		t, err := s.price(c, s.sets)

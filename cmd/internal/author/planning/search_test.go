@@ -53,7 +53,8 @@ func TestLoanStaysCheap(t *testing.T) {
 		p := loan(maxError)
 		chosen := sure(newLaboratory(p, sure(p.describe(t.Context(), nil))).find(t.Context()))[0]
 
-		plan := sure(squeeze.Preview(chosen.program, chosen.model, squeeze.OptionsFor(chosen.manifest, nil)))
+		options := squeeze.OptionsFor(chosen.manifest, nil)
+		plan := sure(squeeze.Preview(chosen.program, chosen.model, options))
 		if steps := squeeze.Count(plan).Steps(); steps > stepsMax {
 			t.Errorf("%v takes %.0f steps with %v", maxError, steps, chosen.layout)
 		}
