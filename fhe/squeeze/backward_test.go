@@ -16,25 +16,33 @@ import (
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-// wideSum returns a Program that adds up 64 cubes, and an input on which it is steepest.
-func wideSum(t *testing.T) (prog *fhe.Program, inputs, want map[string][]float64) {
+// wideSum returns a Program that adds up cubes with different weights, and an input on which it is steepest.
+func wideSum(t *testing.T, width int) (prog *fhe.Program, inputs, want map[string][]float64) {
 	t.Helper()
-	const width = 64
 
 	r := record(t, "insecure-10-4")
 	x := r.input(abi.Input{Name: "x", Packing: abi.PackSlots, Length: width, Bound: 1})
 	cubes := r.id(r.b.Mul(r.id(r.b.Mul(x, x)), x))
-	r.output("y", r.id(r.b.Dot(cubes, r.constant(3, slices.Repeat([]int64{1}, width)...))))
+	weights := slices.Repeat([]int64{2}, width)
+	weights[0], weights[1] = 1, 3
+	r.output("y", r.id(r.b.Dot(cubes, r.constant(4, weights...))))
 
 	inputs = map[string][]float64{"x": slices.Repeat([]float64{1}, width)}
 
-	return r.finish(), inputs, map[string][]float64{"y": {width / 8}}
+	return r.finish(), inputs, map[string][]float64{"y": {float64(width) / 8}}
 }
 
 // A node must spread its room over all terms of a sum. Only the backward walk knows that, and a
 // node reaches nearly as much of its bound as of that for one term.
 func TestGuaranteeCoversWideSums(t *testing.T) {
-	prog, inputs, want := wideSum(t)
+	for _, width := range []int{4, 16} {
+		cheatOnSum(t, width)
+	}
+}
+
+func cheatOnSum(t *testing.T, width int) {
+	t.Helper()
+	prog, inputs, want := wideSum(t, width)
 	s := newSession(t, prog.Params)
 
 	one := compile(t, prog)
@@ -126,7 +134,7 @@ func TestCopiesDoNotPreventWrapping(t *testing.T) {
 
 // Only a Plan that misses its tolerance otherwise gets the new version, whichever was asked for.
 func TestBackwardVersionIsLastResort(t *testing.T) {
-	prog, _, _ := wideSum(t)
+	prog, _, _ := wideSum(t, 16)
 	m := &abi.Manifest{Outputs: declared(1, 8)}
 	frozenBits := sure(compile(t, prog).Noise()).Outputs[0].ProvenBits + 3
 

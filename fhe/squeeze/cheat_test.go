@@ -28,12 +28,13 @@ func (s *session) cheat(
 	return sum / float64(len(aim.Values))
 }
 
-// reached fails unless an error is within its bound, and at least the given share of it.
+// reached fails unless an error is between the given share of its bound and a quarter. The bound
+// must also hold for a secret of eight deviations, and that of the test has about one.
 func reached(t *testing.T, off, bound, least float64) {
 	t.Helper()
 	t.Logf("the error is %.3g, %.3f of its bound", off, off/bound)
-	if off > bound || off < least*bound {
-		t.Errorf("the error is %.3g times its bound, want %.3g to 1", off/bound, least)
+	if off > bound/4 || off < least*bound {
+		t.Errorf("the error is %.3g times its bound, want %.3g to 0.25", off/bound, least)
 	}
 }
 
@@ -58,7 +59,8 @@ func TestGuaranteeCoversRepetitions(t *testing.T) {
 		t.Errorf("the bound on the mean is %g, and that on a slot %g", bound, slot)
 	}
 
-	for repetitions, least := range map[int]float64{1: 1. / 512, 16: 1. / 64, 256: 1. / 16} {
+	for _, repetitions := range []int{1, 16, 256} {
+		least := math.Sqrt(float64(repetitions)) / 512
 		for value := range 2 {
 			aim := fhetest.Aim{Values: []int{value}, Repetitions: repetitions}
 			reached(t, s.cheat(t, c, inputs, want, aim), bound, least)
