@@ -55,7 +55,7 @@ func (r *limitRig) open(t *testing.T, name string) *client.Brain {
 	return openUnchecked(t, newUser(t, r.node.URL), name)
 }
 
-// openUnchecked opens a Brain whose scores are rounded as after a proof, but which a spy can change.
+// openUnchecked opens a Brain that rounds as after a proof, and whose results a spy can change.
 func openUnchecked(t *testing.T, u *user, name string) *client.Brain {
 	t.Helper()
 	return openWith(t, u, name, client.OpenOptions{Attest: client.AttestNone})

@@ -260,11 +260,28 @@ func (f *formulaTrial) answerProven(rows []formulaRow) (errs formulaErrors) {
 		f.t.Errorf("%d of %d Plans were proven", len(proven), len(f.built.Programs))
 	}
 
+	f.checkTables(proving, f.requests(rows)[0])
+
 	rerunning := f.open(client.AttestRerun)
 	for _, row := range rows {
 		f.ask(&errs, rerunning, row, client.AttestationRerun)
 	}
 	return errs
+}
+
+// checkTables requires that a client puts as many rows into a task as the build has printed.
+func (f *formulaTrial) checkTables(brain *client.Brain, request []byte) {
+	args, err := brain.PublicArguments(request)
+	f.must(err)
+	rows, err := brain.Places(f.t.Context(), request)
+	f.must(err)
+
+	printed := slices.ContainsFunc(f.built.Tables, func(t planning.Table) bool {
+		return t.Rows == rows && (t.Args == "" || t.Args == args.String())
+	})
+	if !printed {
+		f.t.Errorf("%d rows with %q share a task, but the build says %v", rows, args, f.built.Tables)
+	}
 }
 
 // answerSealed publishes the Brain as a seal. A table and a single row have different Plans, so it

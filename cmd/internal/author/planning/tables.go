@@ -105,7 +105,8 @@ func (t *trial) table(toleranceBits int, limited bool) (Table, error) {
 		return Table{}, err
 	}
 
-	table := Table{Args: t.arguments(), Rows: layout.Rows(), MostRows: full.Rows(), Unlimited: !limited}
+	table := Table{Args: t.arguments(), Rows: layout.Rows(), MostRows: full.Rows()}
+	table.Unlimited = !limited
 	table.Needs = t.needs(stated.Rounded(grids.Proven), limited)
 	if table.Needs == nil {
 		table.MostRows = table.Rows

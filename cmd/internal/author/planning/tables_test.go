@@ -27,12 +27,12 @@ func payment(maxError float64) func(*calc.Brain) {
 // form is a weighted sum.
 func form(b *calc.Brain) {
 	x := calc.Encrypt(b.Array("x", 3, -10, 10, ""), b.Number("bonus", 0, 100, ""))
-	b.Answer("y", x.Dot([]float64{1, 2, 50, 7}).Decrypt(0.004), "")
+	b.Answer("y", x.Dot([]float64{1, 2, 50, 7}).Decrypt(0.002), "")
 }
 
 // points is a weighted sum of whole numbers, whose limit is far above their error.
 func points(b *calc.Brain) {
-	x := b.Array("x", 4, 0, 4000, "")
+	x := b.Array("x", 4, 0, 9000, "")
 	b.Whole("x")
 	b.Answer("y", calc.Encrypt(x).Dot([]int{1, 2, 50, 7}).Decrypt(50), "")
 }
@@ -85,6 +85,9 @@ func TestTablesKeepWhatTheBuildSays(t *testing.T) {
 		accuracy, printed := b.Accuracy[0], onlyTable(t, b)
 		if got := table.totalError(0); got > accuracy.MaxError || rows != printed.Rows {
 			t.Errorf("%s: %d rows have ± %v, but the build says %v", name, rows, got, printed)
+		}
+		if rows == 1024 {
+			t.Errorf("%s: a full task keeps the limit, so lower that", name)
 		}
 		if accuracy.Exact != (name == "whole") || accuracy.Exact && table.roundedError(0) > 0 {
 			t.Errorf("%s: a table has ± %v, but the build says %v", name, table.totalError(0), accuracy)
