@@ -2,10 +2,10 @@ package fhe
 
 import "slices"
 
-// The forward walks add up what a rounding can do through each of its slots, as if a node could fill
-// them all. The backward walk finds the weight with which each slot reaches one decoded value, and
-// counts a rounding by the Euclidean norm of these weights. "The backward walk" in DESIGN.md has the
-// argument.
+// The forward walks add up what a rounding can do through each of its slots, as if a node could
+// fill them all. The backward walk finds the weight with which each slot reaches one decoded value,
+// and counts a rounding by the Euclidean norm of these weights. "The backward walk" in DESIGN.md
+// has the argument.
 
 // The limits of the backward walk. A Plan beyond them keeps the forward bounds. They decide whether
 // a Plan with [Compiled.Backward] is admitted, so they never change.

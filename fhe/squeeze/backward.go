@@ -29,8 +29,8 @@ func PlanLevel(c *fhe.Compiled) int {
 	return 0
 }
 
-// BoundNoise is the last step of [CompileWith], for a Plan that was compiled without a tolerance. It
-// bounds the factors, and passes the Plan to [VersionBackward] if it needs that. Whether the Plan
+// BoundNoise is the last step of [CompileWith], for a Plan that was compiled without a tolerance.
+// It bounds the factors, and passes the Plan to [VersionBackward] if it needs that. Whether it
 // then meets its tolerance is left to the caller. The errors are those of [fhe.Compiled.Noise].
 func BoundNoise(c *fhe.Compiled, opts Options) error {
 	err := c.BoundFactors(opts.Outputs, opts.ToleranceBits)

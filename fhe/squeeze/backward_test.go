@@ -16,7 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-// wideSum returns a Program that adds up cubes with different weights, and an input on which it is steepest.
+// wideSum returns a weighted sum of cubes, and an input on which it is steepest.
 func wideSum(t *testing.T, width int) (prog *fhe.Program, inputs, want map[string][]float64) {
 	t.Helper()
 

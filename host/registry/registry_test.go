@@ -240,7 +240,7 @@ func TestBackwardBoundsNeedTheirLevel(t *testing.T) {
 	r := newRegistry(t, m, nil)
 
 	for range 2 {
-		_, err := r.CheckAt(t.Context(), d, registry.Admission{Level: level.BackwardBounds-1})
+		_, err := r.CheckAt(t.Context(), d, registry.Admission{Level: level.BackwardBounds - 1})
 		if !errors.Is(err, registry.ErrNoise) || !strings.Contains(err.Error(), "cluster level 9") {
 			t.Fatalf("the level before: %v", err)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// A coarse bound is never rounded to, but it makes a rerun the default only for the older compilers.
+// A coarse bound is never rounded to, but only older compilers then default to a rerun.
 func TestCoarseGrids(t *testing.T) {
 	outputs := []abi.Output{{Name: "y", Bound: 8}}
 	for _, backward := range []bool{false, true} {
