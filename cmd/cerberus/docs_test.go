@@ -140,7 +140,7 @@ func TestDocumentedTexts(t *testing.T) {
 			// The build or the import sets them.
 			if field.Anonymous || strings.HasPrefix(field.Name, "LongFace") ||
 				slices.Contains([]string{
-					"Commitment", "Reasons", "Analysis", "Garbled", "ClientOnly", "Whole",
+					"Commitment", "Reasons", "Analysis", "Garbled", "ClientOnly", "ErrorLimits", "Whole",
 				}, field.Name) {
 				continue
 			}
