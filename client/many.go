@@ -118,7 +118,7 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 			len(requests), b.name, layout.Rows())
 	}
 
-	task, err := b.runTask(ctx, parsed, args, taskOptions{copies: copiesOf(layout)})
+	task, err := b.runTask(ctx, parsed, args, taskOptions{copies: layout.Packed()})
 	if err != nil {
 		return nil, err
 	}

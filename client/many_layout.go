@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/stated"
@@ -38,28 +37,4 @@ func (b *Brain) limitsOf(d *derived, args abi.Args) map[string]float64 {
 		return nil
 	}
 	return b.texts.ErrorLimitsFor(args)
-}
-
-// copiesOf returns [taskOptions.copies] for a layout.
-func copiesOf(layout stated.Layout) int {
-	if layout.Alone() {
-		return 0
-	}
-	return layout.Copies
-}
-
-// repeatEach returns the question at each place of a task.
-func repeatEach(questions []*encoded, copies int) (places []*encoded) {
-	for _, q := range questions {
-		places = append(places, slices.Repeat([]*encoded{q}, copies)...)
-	}
-	return places
-}
-
-// averageEach returns the scores of each row, given those at each place.
-func averageEach(places []scores, rows, copies int) (means []scores) {
-	for ofRow := range slices.Chunk(places[:rows*copies], copies) {
-		means = append(means, stated.Mean(ofRow))
-	}
-	return means
 }

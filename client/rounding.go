@@ -81,12 +81,10 @@ func (b *Brain) findGrids(
 		return nil, err
 	}
 
-	layout := stated.Layout{Copies: max(copies, 1)}
-	if limits := b.limitsOf(d, args); copies == 0 && limits != nil {
-		layout, err = stated.Within(limits, b.manifest, args, compiled)
-	}
-	if err == nil {
-		g, err = stated.GridsOfCopies(b.manifest, b.manifest.OutputsFor(args), compiled, layout.Copies)
+	if copies == 0 {
+		g, err = stated.GridsWithin(b.limitsOf(d, args), b.manifest, args, compiled)
+	} else {
+		g, err = stated.GridsOfCopies(b.manifest, b.manifest.OutputsFor(args), compiled, copies)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: bound the error of Brain %s: %w", ErrRefused, b.name, err)

@@ -110,7 +110,7 @@ func (p *publicStream) run(
 
 		// A recorded task that has failed or was canceled stays so, and was refunded.
 		o := taskOptions{journaled: journaled{entry: entry, resumed: true}}
-		o.copies = copiesOf(recordedLayout(entry, layout))
+		o.copies = layout.With(entry.Copies).Packed()
 		answers, err := p.runTask(ctx, resumed, rows, layout, o)
 		if !errors.As(err, new(endedError)) {
 			return partsOf(answers, err)
@@ -142,7 +142,7 @@ func (p *publicStream) runNew(
 	ctx context.Context, b *Brain, rows []*streamRow, layout stated.Layout, old journal.Entry,
 ) (part, error) {
 	index := rows[0].index
-	o := taskOptions{copies: copiesOf(layout)}
+	o := taskOptions{copies: layout.Packed()}
 	o.entry = journal.Entry{
 		Size: len(rows), Store: p.store, Price: b.price, Lost: old.Lost, LostPrice: old.LostPrice,
 		Unchecked: b.attest.unchecked(), Copies: layout.Copies,
@@ -177,7 +177,7 @@ func (p *publicStream) runTask(
 
 // cannotResume returns why the rows of a journal entry need a new task, or "".
 func (p *publicStream) cannotResume(entry journal.Entry, layout stated.Layout) string {
-	recorded := recordedLayout(entry, layout)
+	recorded := layout.With(entry.Copies)
 
 	switch {
 	case entry.Store != p.store:
@@ -194,12 +194,6 @@ func (p *publicStream) cannotResume(entry journal.Entry, layout stated.Layout) s
 	default:
 		return ""
 	}
-}
-
-// recordedLayout returns the layout of the task in a journal entry, given that of new tasks.
-func recordedLayout(entry journal.Entry, layout stated.Layout) stated.Layout {
-	layout.Copies = min(max(entry.Copies, 1), layout.Places)
-	return layout
 }
 
 // confirm notes a task, and lets the cluster discard those whose rows must have been delivered,

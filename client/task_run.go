@@ -76,7 +76,7 @@ func (b *Brain) runTask(
 	}
 	t.sent = sending{encoded: t.questions[0]}
 	if o.copies > 0 {
-		inputs := ckks.Pack(d.plan.Inputs, d.layout(), plaintexts(repeatEach(t.questions, o.copies)))
+		inputs := ckks.Pack(d.plan.Inputs, d.layout(), stated.Repeat(plaintexts(t.questions), o.copies))
 		t.sent = sending{encoded: &encoded{derived: d, args: args, inputs: inputs}, copies: o.copies}
 	}
 	t.sent.nonce, t.sent.rows, t.sent.journaled = o.entry.Nonce, len(requests), o.journaled
@@ -131,5 +131,5 @@ func (b *Brain) decryptTask(ctx context.Context, t *finishedTask) ([]scores, err
 	if err != nil {
 		return nil, err
 	}
-	return averageEach(places, t.sent.rows, t.sent.copies), nil
+	return stated.Means(places, t.sent.rows, t.sent.copies), nil
 }

@@ -1,6 +1,7 @@
 package stated
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -44,6 +45,20 @@ func (l Layout) Rows() int { return min(l.Places/l.Copies, l.RowsMax) }
 // one question.
 func (l Layout) Alone() bool { return l.Places/l.Copies < 2 }
 
+// Packed returns the copies of each row in the Plan for many questions, or 0 if it is asked alone.
+func (l Layout) Packed() int {
+	if l.Alone() {
+		return 0
+	}
+	return l.Copies
+}
+
+// With returns the layout with the copies that a task has recorded, which may be any number.
+func (l Layout) With(copies int) Layout {
+	l.Copies = min(max(copies, 1), l.Places)
+	return l
+}
+
 // Within returns the layout with the most rows whose stated error is within the limits of the
 // outputs, for a Plan for many questions. If there is none, the result is [Layout.Alone].
 //
@@ -78,6 +93,21 @@ func keeps(errors, limits map[string]float64) bool {
 	return true
 }
 
+// GridsWithin returns the grids for the layout of [Within]. Without limits there are no copies.
+func GridsWithin(
+	limits map[string]float64, m *abi.Manifest, args abi.Args, c *fhe.Compiled,
+) (*Grids, error) {
+	if limits == nil {
+		return GridsOfCopies(m, m.OutputsFor(args), c, 1)
+	}
+
+	l, err := Within(limits, m, args, c)
+	if err != nil {
+		return nil, err
+	}
+	return GridsOfCopies(m, m.OutputsFor(args), c, l.Copies)
+}
+
 // GridsOfCopies returns the grids for the mean of a row's copies.
 func GridsOfCopies(
 	m *abi.Manifest, outputs []abi.Output, c *fhe.Compiled, copies int,
@@ -92,10 +122,26 @@ func GridsOfCopies(
 	return g, nil
 }
 
-// Mean returns the mean of the scores that the copies of a row have. It adds up their differences
+// Repeat returns the row at each place of a task.
+func Repeat[T any](rows []T, copies int) (places []T) {
+	for _, row := range rows {
+		places = append(places, slices.Repeat([]T{row}, copies)...)
+	}
+	return places
+}
+
+// Means returns the scores of each row, given those at each place of [Repeat].
+func Means(places []Scores, rows, copies int) (means []Scores) {
+	for ofRow := range slices.Chunk(places[:rows*copies], copies) {
+		means = append(means, meanOf(ofRow))
+	}
+	return means
+}
+
+// meanOf returns the mean of the scores that the copies of a row have. It adds up their differences
 // from the first, so that the rounding errors of floats stay far below any step.
-func Mean(copies []map[string][]float64) map[string][]float64 {
-	mean := make(map[string][]float64, len(copies[0]))
+func meanOf(copies []Scores) Scores {
+	mean := make(Scores, len(copies[0]))
 	for name, first := range copies[0] {
 		mean[name] = make([]float64, len(first))
 		for i, value := range first {
