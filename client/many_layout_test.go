@@ -3,7 +3,6 @@ package client_test
 import (
 	"errors"
 	"math"
-	"slices"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -192,17 +191,19 @@ func TestResumedTableKeepsItsCopies(t *testing.T) {
 		r, dir := newLimitRig(t, share), t.TempDir()
 		u := newUser(t, r.node.URL)
 		b := openUnchecked(t, u, "limited")
-		rows := placesOf(t, b) + 1
+		rows := 2 * placesOf(t, b)
 
 		_, first := resumeShares(t, b, dir, rows)
 		later := openUnchecked(t, newUserOf(t, r.node.URL, u.store), "limited")
 		_, again := resumeShares(t, later, dir, rows)
 
-		same := func(a, b *client.Result) bool {
-			return a.Task == b.Task && a.Precision.Scores == b.Precision.Scores
+		// Only the last task is sure to be in the journal, because its rows were not delivered.
+		was, is := first[rows-1], again[rows-1]
+		if is.Task != was.Task || is.Precision.Scores != was.Precision.Scores {
+			t.Errorf("task %s with %+v became %s with %+v", was.Task, was.Precision, is.Task, is.Precision)
 		}
-		if !slices.EqualFunc(first, again, same) || first[0].Task == first[rows-1].Task {
-			t.Errorf("%d rows had %+v, and then %+v", rows, first[0], again[0])
+		if first[0].Task == was.Task {
+			t.Errorf("%d rows have shared a task", rows)
 		}
 	}
 }
