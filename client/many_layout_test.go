@@ -232,6 +232,28 @@ func TestTaskOfAReleaseStatesItsOwnError(t *testing.T) {
 	}
 }
 
+// The task of a release has no wrapped key that would bind its copies.
+func TestTaskOfAReleaseHasNoCopies(t *testing.T) {
+	t.Parallel()
+	r, dir := newLimitRig(t, aloneShare), t.TempDir()
+	released := newUser(t, r.node.URL)
+	released.AskAsReleased()
+
+	old := openUnchecked(t, released, "limited")
+	table, stored, err := interruptedTable(t, old, dir, string(shareRequest(0.7)), 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	entry := firstEntry(t, table)
+	entry["copies"] = 2
+	plantEntry(t, table, 0, entry)
+
+	later := openUnchecked(t, newUserOf(t, r.node.URL, released.store), "limited")
+	if _, again := resumeShares(t, later, dir, 2); again[0].Task == stored[0].Task {
+		t.Error("the task has opened further scores")
+	}
+}
+
 // Equal rows fill a task alike for any number of copies, and a journal's storage may change that
 // number.
 func TestJournalCannotChooseTheCopies(t *testing.T) {

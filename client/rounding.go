@@ -42,7 +42,9 @@ func (b *Brain) grids(ctx context.Context, d *derived, args abi.Args) (*stated.G
 		return g, nil
 	}
 
-	name := "cache/plans/" + base.HexName(abi.LabelledDigest(gridsLabel, b.module[:], d.digest[:]))
+	// Arguments that share a Plan can have different limits, and so different copies.
+	key := abi.LabelledDigest(gridsLabel, b.module[:], d.digest[:], []byte(d.key.args))
+	name := "cache/plans/" + base.HexName(key)
 	g := new(stated.Grids)
 	text, err := b.client.conn.Store.Read(name)
 	if err == nil && json.Unmarshal(text, g) == nil && coversOutputs(g, d) {

@@ -188,6 +188,9 @@ func (p *publicStream) cannotResume(entry journal.Entry, layout stated.Layout) s
 	case entry.Size > recorded.Places/recorded.Copies,
 		entry.Size > layout.Rows() && !entry.Key.IsZero():
 		return "their entry in the journal is corrupt"
+	case entry.Copies > 1 && entry.Key.IsZero():
+		// Only a wrapped key binds the copies. Other copies would open further means of one task.
+		return "their entry in the journal is corrupt"
 	case recorded.Copies < layout.Copies && !entry.Key.IsZero():
 		// Without a key it is the entry of a release that had no copies, and nothing is sent for it.
 		return "their task has too few copies of each row for the Brain's limit of the error"

@@ -35,8 +35,8 @@ func (n *Node) Slope(a, b Trend, steps int) Trend {
 	result := Trend{Value: n.Apply(a.Value, b.Value, steps)}
 
 	result.Rounding = roundingOf(result.Value)
-	if n.Op == Pow { // Repeated squaring multiplies the first rounding by the exponent.
-		result.Rounding *= 1 + b.Value.Magnitude()
+	if n.Op == Pow {
+		result.Rounding *= powerGrowth(a.Value, b.Value)
 	}
 	if n.Op == Step { // It scales its operand first.
 		a.Rounding += roundingOf(a.Value)
@@ -119,4 +119,16 @@ func roundingOf(result interval.Interval) float64 {
 // outwards widens a result by its rounding, which a later difference could magnify.
 func outwards(result interval.Interval) interval.Interval {
 	return result.Widen(roundingOf(result))
+}
+
+// powerGrowth bounds how much more a power rounds than one operation. Repeated squaring multiplies
+// the first rounding by the exponent, and the exponent's fraction goes through the base's logarithm.
+func powerGrowth(base, exponent interval.Interval) float64 {
+	growth := 1 + exponent.Magnitude()
+	for _, end := range []float64{base.Low, base.High} {
+		if end > 0 {
+			growth += math.Abs(math.Log(end))
+		}
+	}
+	return growth
 }

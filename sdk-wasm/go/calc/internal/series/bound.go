@@ -164,5 +164,5 @@ func (b *bounder) bySlope(left, right node) (bound, rounding float64) {
 	bound = (left.distance + right.distance + steepest*width) / 2
 
 	// The function rounds once at an end, and once within the cell. The chord has rounded ends too.
-	return bound + 2*rounding + evaluationError*b.evaluation, rounding
+	return bound + 2*rounding + b.evaluation, rounding
 }
