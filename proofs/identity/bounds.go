@@ -161,8 +161,8 @@ func (s *System) Split(out [][]int64, polys []int, radix *rns.Radix, limbs [][]u
 
 // holds reports whether some coefficients are within the polynomial's bound.
 func (p Poly) holds(coeffs []int64) bool {
-	bound := p.Bound
-	return !slices.ContainsFunc(coeffs, func(c int64) bool { return uint64(c+bound) > uint64(2*bound) })
+	beyond := func(c int64) bool { return uint64(c+p.Bound) > uint64(2*p.Bound) }
+	return !slices.ContainsFunc(coeffs, beyond)
 }
 
 // SplitParts is the reference for [System.Split]. It cuts an integer into count balanced parts in

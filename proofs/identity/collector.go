@@ -65,9 +65,9 @@ func NewCollector(s *System) *Collector {
 // a wire back takes a fraction of the time of recording it again.
 func (c *Collector) Spool(dir string, memory int64) { c.dir, c.memory = dir, memory }
 
-// Accelerate makes the Collector work on the free cores of a pool. [Collector.Witness] then computes
-// modulo each prime q, in the ring of degree 2^logN, with the arithmetic that fast returns. Where
-// fast reports false, package rns is used.
+// Accelerate makes the Collector work on the free cores of a pool. [Collector.Witness] then
+// computes modulo each prime q, in the ring of degree 2^logN, with the arithmetic that fast
+// returns. Where fast reports false, package rns is used.
 func (c *Collector) Accelerate(pool *cores.Pool, fast func(q uint64, logN int) (Arithmetic, bool)) {
 	c.cores, c.fast = pool, fast
 }

@@ -97,7 +97,9 @@ func (v *evaluation) define(values []int) ([][]int64, error) {
 }
 
 // definition returns the identity that defines a value. The value stands in it once, by itself.
-func (v *evaluation) definition(at int) Identity { return v.system.Identities[v.system.defined[at]] }
+func (v *evaluation) definition(at int) Identity {
+	return v.system.Identities[v.system.defined[at]]
+}
 
 // wave returns the first values that do not depend on each other and fit the memory, and their
 // factors, each once.

@@ -92,8 +92,8 @@ func TestNarrowIsMontgomeryForm(t *testing.T) {
 	}
 }
 
-// TestNarrowLimbsAtBounds adds operands that are not the least residues, as earlier sums may be, and
-// checks that the sums are within the same bounds.
+// TestNarrowLimbsAtBounds adds operands that are not the least residues, as earlier sums may be,
+// and checks that the sums are within the same bounds.
 func TestNarrowLimbsAtBounds(t *testing.T) { eachNarrow(t, addAtBounds) }
 
 func addAtBounds(t *testing.T, lanes int) {

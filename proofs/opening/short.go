@@ -12,9 +12,9 @@ import (
 )
 
 // A shortKey is a proving key without the points of the sums that this package computes faster than
-// gnark, or that an opening does not need. gnark still solves the circuit, draws r and s, and blinds
-// the opening with them, so a valid opening hides W. A wrong sum gives an invalid opening, which can
-// reveal W's sums.
+// gnark, or that an opening does not need. gnark still solves the circuit, draws r and s, and
+// blinds the opening with them, so a valid opening hides W. A wrong sum gives an invalid opening,
+// which can reveal W's sums.
 type shortKey struct {
 	rest groth16.ProvingKey
 	// y has the points of Y in A, w those of W in B, and products those of their products in K.

@@ -16,8 +16,8 @@ import (
 const BatchMax = 1 << protocol.DepthMax
 
 // Batch generates the proofs of several tasks with one opening, which dominates the time for a Plan
-// with few steps. All tasks run one Plan, and their Systems have version 2 or later. Each task gets its own
-// proof, even if others fail. A Batch is used once.
+// with few steps. All tasks run one Plan, and their Systems have version 2 or later. Each task gets
+// its own proof, even if others fail. A Batch is used once.
 type Batch struct {
 	prover  *Prover
 	ctx     context.Context //nolint:containedctx // lives as long as the batch

@@ -47,9 +47,9 @@
 //
 // The prover does not trust the witness: System.Check runs first, and a witness that violates the
 // identities or exceeds the bounds of an honest run is rejected with identity.ErrWitness. A faulty
-// kernel would yield a proof that cannot be opened, never a false one, and from version 2 the prover
-// notices that itself. Proofs do not hide the witness; package opening documents what an opening
-// reveals.
+// kernel would yield a proof that cannot be opened, never a false one, and from version 2 the
+// prover notices that itself. Proofs do not hide the witness; package opening documents what an
+// opening reveals.
 //
 // The package does not run Plans; an engine records the witness.
 package prover

@@ -23,8 +23,8 @@ func ProofBytes(s *identity.System, openingSize int) (int, error) {
 }
 
 // LeastBytes estimates the memory that a proof of a System needs however small Config.MemoryMax is,
-// and with its whole witness in a file: for the public polynomials, the residues of the combinations
-// and the quotients.
+// and with its whole witness in a file: for the public polynomials, the residues of the
+// combinations and the quotients.
 func LeastBytes(s *identity.System) int64 {
 	polys := int64(s.Wires + len(s.Polys) - s.Quotients)
 	for _, g := range s.Groups {

@@ -12,8 +12,8 @@ import (
 )
 
 // TestForgeSum: a forger changes an output, and sends the projections of the nearest quotients,
-// which are small. After delta it repairs L, so that the identities hold at gamma. Only the claim on
-// the projection of L stands in the way.
+// which are small. After delta it repairs L, so that the identities hold at gamma. Only the claim
+// on the projection of L stands in the way.
 func TestForgeSum(t *testing.T) {
 	s := smallScene(t, identity.Options{Version: identity.Summed})
 	repair := forgery{

@@ -53,8 +53,8 @@ type Config struct {
 	Ready func() error
 	// Uploaded, if not nil, is told of every key set that was uploaded.
 	Uploaded func(abi.Digest)
-	// Submitted, if not nil, is told of the key set of every task that is submitted here and asks for a
-	// proof, and of the newest version of proofs that its client knows.
+	// Submitted, if not nil, is told of the key set of every task that is submitted here and asks for
+	// a proof, and of the newest version of proofs that its client knows.
 	Submitted func(keySet abi.Digest, proofVersion uint32)
 	// Serving ends when the node stops; streams end with it.
 	Serving context.Context //nolint:containedctx // it is the node's life, not a request's

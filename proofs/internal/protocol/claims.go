@@ -76,7 +76,8 @@ type Claim struct {
 	// the vector: few polynomials are seen under more than one.
 	Coefs []map[int]*fr.Element
 	// Field has the coefficients of the polynomials over the field, in the order of
-	// [Shape.OverField], under the first view and under the projection vector. Other vectors have none.
+	// [Shape.OverField], under the first view and under the projection vector. Other vectors have
+	// none.
 	Field  [][]fr.Element
 	Target fr.Element
 }

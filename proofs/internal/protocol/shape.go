@@ -75,8 +75,8 @@ func (sh *Shape) Projected() []int {
 	return append(append([]int(nil), sh.Wires...), sh.Quotients...)
 }
 
-// Summed reports whether the quotients have no commitments. One polynomial over the field then takes
-// their place: L, their sum with the weights of [Shape.QuotientWeights].
+// Summed reports whether the quotients have no commitments. One polynomial over the field then
+// takes their place: L, their sum with the weights of [Shape.QuotientWeights].
 func (sh *Shape) Summed() bool { return sh.System.Options.Version >= identity.Summed }
 
 // CommittedQuotients returns the quotients that have commitments.
@@ -90,8 +90,8 @@ func (sh *Shape) CommittedQuotients() []int {
 // Committed returns the projected polynomials that have commitments, in order.
 func (sh *Shape) Committed() []int { return slices.Concat(sh.Wires, sh.CommittedQuotients()) }
 
-// OverField is the number of polynomials over the field: the blocks of H, the quotient by X^N+1, and
-// then L if the quotients are summed.
+// OverField is the number of polynomials over the field: the blocks of H, the quotient by X^N+1,
+// and then L if the quotients are summed.
 func (sh *Shape) OverField() int {
 	if sh.Summed() {
 		return sh.System.HBlocks + 1

@@ -12,21 +12,27 @@ import (
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
+// usefulRows is the size of a task that an author is advised to reach first. A full task can need
+// several times that limit.
+const usefulRows = 128
+
 // A Table says how many rows share a task of a public Brain.
 type Table struct {
 	// Args is empty if the Table holds for all public arguments.
 	Args string `json:"public_arguments"`
 	Rows int    `json:"rows"`
-	// MostRows is the number that would with the same Plan, and with the limits in Needs. Needs lists
-	// only those that are too small now. It is empty if no limit allows more rows.
-	MostRows int     `json:"most_rows"`
+	// Errors are those that the rows of a shared task state. It is empty if each row is asked alone.
+	Errors []Limit `json:"errors,omitempty"`
+	// MoreRows is a larger number that would share a task with the same Plan, and with the limits in
+	// Needs. Needs lists only those that are too small now. It is empty if no limit allows more rows.
+	MoreRows int     `json:"more_rows"`
 	Needs    []Limit `json:"needs,omitempty"`
 	// Unlimited reports that the module states no limits, because its choices are older. Its tables
-	// then have the errors in Needs.
+	// then exceed the limits in Needs.
 	Unlimited bool `json:"unlimited,omitempty"`
 }
 
-// A Limit is an argument for the calls of Decrypt on one line.
+// A Limit is an error of the calls of Decrypt on one line.
 type Limit struct {
 	Line     string  `json:"line"`
 	MaxError float64 `json:"max_error"`
@@ -42,20 +48,27 @@ func (t Table) String() string {
 		text = t.Args + ": " + text
 	}
 
-	needs := make([]string, len(t.Needs))
-	for i, limit := range t.Needs {
-		needs[i] = fmt.Sprintf("%g at %s", limit.MaxError, limit.Line)
+	if t.Errors != nil {
+		text += ", with ± " + listLimits(t.Errors)
 	}
 
-	switch list := strings.Join(needs, " and "); {
-	case list == "":
+	switch {
+	case t.Needs == nil:
 		return text
 	case t.Unlimited:
-		return fmt.Sprintf("%s, with ± %s; delete %s to keep them within the limit", text, list,
-			ChoicesFile)
+		return fmt.Sprintf("%s; delete %s to keep them within the limit", text, ChoicesFile)
 	default:
-		return fmt.Sprintf("%s; this Plan would take %d with a limit of %s", text, t.MostRows, list)
+		return fmt.Sprintf("%s; this Plan would take %d with a limit of %s", text, t.MoreRows,
+			listLimits(t.Needs))
 	}
+}
+
+func listLimits(limits []Limit) string {
+	list := make([]string, len(limits))
+	for i, limit := range limits {
+		list[i] = fmt.Sprintf("%g at %s", limit.MaxError, limit.Line)
+	}
+	return strings.Join(list, " and ")
 }
 
 // Tables returns a Table for each combination of public arguments, or one for all. A sealed Brain
@@ -86,30 +99,45 @@ func (t *trial) table(toleranceBits int, limited bool) (Table, error) {
 
 	compiled := t.compileMany(&m)
 	if compiled == nil {
-		return Table{Args: t.arguments(), Rows: 1, MostRows: 1}, nil
+		return Table{Args: t.arguments(), Rows: 1, MoreRows: 1}, nil
 	}
 
 	// Without limits, clients give each row one place.
 	layout := stated.Dense(compiled.Plan.Params, m.Outputs, compiled.Places)
-	full := layout
+	more := layout
 	if limited {
 		var err error
 		if layout, err = stated.Within(t.limits(), &m, nil, compiled); err != nil {
 			return Table{}, err
 		}
-		full.Copies = full.Places / full.Rows()
+		if layout.Rows() < usefulRows {
+			more.RowsMax = min(more.RowsMax, usefulRows)
+		}
+		more.Copies = more.Places / more.Rows()
 	}
 
-	grids, err := stated.GridsOfCopies(&m, m.Outputs, compiled, full.Copies)
+	now, err := t.withCopies(&m, compiled, layout.Copies)
+	if err != nil {
+		return Table{}, err
+	}
+	fuller, err := t.withCopies(&m, compiled, more.Copies)
 	if err != nil {
 		return Table{}, err
 	}
 
-	table := Table{Args: t.arguments(), Rows: layout.Rows(), MostRows: full.Rows()}
-	table.Unlimited = !limited
-	table.Needs = t.needs(stated.Rounded(grids.Proven), limited)
-	if table.Needs == nil {
-		table.MostRows = table.Rows
+	table := Table{Args: t.arguments(), Rows: layout.Rows(), Unlimited: !limited}
+	if !layout.Alone() {
+		table.Errors = now.errorsWhere(func(Accuracy) bool { return true })
+	}
+
+	// Clients keep exact whole numbers exact, whatever the limit is.
+	if !limited || !fuller.endsExactnessOf(t) {
+		table.Needs = fuller.errorsWhere(func(a Accuracy) bool { return a.Error > a.MaxError })
+	}
+
+	table.MoreRows = table.Rows
+	if table.Needs != nil {
+		table.MoreRows = more.Rows()
 	}
 	return table, nil
 }
@@ -131,34 +159,44 @@ func (t *trial) compileMany(m *abi.Manifest) *fhe.Compiled {
 	return compiled
 }
 
-// needs returns the limits that are too small for some errors of encryption. Clients keep exact
-// whole numbers exact, so for a limited Brain it returns nil if that is what the errors would end.
-func (t *trial) needs(encryption map[string]float64, limited bool) (needs []Limit) {
-	table := *t
-	table.encryption = make([]float64, len(t.Outputs))
-	for i, o := range t.Outputs {
-		table.encryption[i] = encryption[o.Name] * o.Unit
+// withCopies returns the trial with the errors of a table whose rows have some copies.
+func (t *trial) withCopies(m *abi.Manifest, many *fhe.Compiled, copies int) (*trial, error) {
+	grids, err := stated.GridsOfCopies(m, m.Outputs, many, copies)
+	if err != nil {
+		return nil, err
 	}
 
+	table, rounded := *t, stated.Rounded(grids.Proven)
+	table.encryption = make([]float64, len(t.Outputs))
 	for i, o := range t.Outputs {
-		need := table.totalError(i)
-		if t.rounds(i) {
-			need = max(need, table.roundedError(i))
-		}
+		table.encryption[i] = rounded[o.Name] * o.Unit
+	}
+	return &table, nil
+}
 
-		if limited && t.exact(i) && table.roundedError(i) > 0 {
-			return nil
+// endsExactnessOf reports whether a whole number that is exact in another trial has an error here.
+func (t *trial) endsExactnessOf(other *trial) bool {
+	for i := range t.Outputs {
+		if other.exact(i) && t.roundedError(i) > 0 {
+			return true
 		}
-		if need <= o.Accuracy {
+	}
+	return false
+}
+
+// errorsWhere returns the largest error on each line, among the outputs that pass a test.
+func (t *trial) errorsWhere(passes func(Accuracy) bool) (list []Limit) {
+	for _, a := range t.accuracy() {
+		if !passes(a) {
 			continue
 		}
 
-		known := slices.IndexFunc(needs, func(l Limit) bool { return l.Line == o.Site })
+		known := slices.IndexFunc(list, func(l Limit) bool { return l.Line == a.Line })
 		if known < 0 {
-			known = len(needs)
-			needs = append(needs, Limit{Line: o.Site})
+			known = len(list)
+			list = append(list, Limit{Line: a.Line})
 		}
-		needs[known].MaxError = max(needs[known].MaxError, roundUp(need))
+		list[known].MaxError = max(list[known].MaxError, roundUp(a.Error))
 	}
-	return needs
+	return list
 }

@@ -86,6 +86,9 @@ func TestTablesKeepWhatTheBuildSays(t *testing.T) {
 		if got := table.totalError(0); got > accuracy.MaxError || rows != printed.Rows {
 			t.Errorf("%s: %d rows have ± %v, but the build says %v", name, rows, got, printed)
 		}
+		if rows > 1 && printed.Errors[0].MaxError != roundUp(table.totalError(0)) {
+			t.Errorf("%s: a table has ± %v, but the build says %v", name, table.totalError(0), printed)
+		}
 		if rows == 1024 {
 			t.Errorf("%s: a full task keeps the limit, so lower that", name)
 		}
@@ -95,20 +98,21 @@ func TestTablesKeepWhatTheBuildSays(t *testing.T) {
 	}
 }
 
-func TestNamedLimitAllowsTheMostRows(t *testing.T) {
+func TestNamedLimitAllowsMoreRows(t *testing.T) {
 	tight := onlyTable(t, planned(t, payment(0.35)))
-	if tight.Rows >= tight.MostRows || len(tight.Needs) != 1 {
+	if tight.Rows >= tight.MoreRows || len(tight.Needs) != 1 {
 		t.Fatalf("got %+v", tight)
 	}
 
+	t.Log(tight)
 	need := tight.Needs[0]
-	advice := fmt.Sprintf("take %d with a limit of %g at tables_test.go:", tight.MostRows, need.MaxError)
+	advice := fmt.Sprintf("take %d with a limit of %g at tables_test.go:", tight.MoreRows, need.MaxError)
 	if !strings.Contains(tight.String(), advice) {
 		t.Errorf("got %v", tight)
 	}
 
 	loose := onlyTable(t, planned(t, payment(need.MaxError)))
-	if loose.Rows != tight.MostRows || loose.Needs != nil {
+	if loose.Rows < tight.MoreRows {
 		t.Errorf("following %v gives %v", tight, loose)
 	}
 

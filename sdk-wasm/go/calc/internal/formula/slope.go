@@ -122,7 +122,8 @@ func outwards(result interval.Interval) interval.Interval {
 }
 
 // powerGrowth bounds how much more a power rounds than one operation. Repeated squaring multiplies
-// the first rounding by the exponent, and the exponent's fraction goes through the base's logarithm.
+// the first rounding by the exponent, and the exponent's fraction goes through the base's
+// logarithm.
 func powerGrowth(base, exponent interval.Interval) float64 {
 	growth := 1 + exponent.Magnitude()
 	for _, end := range []float64{base.Low, base.High} {
