@@ -14,12 +14,9 @@ import (
 const pathVariable = "CERBERUS_CPU"
 
 func hasIFMA() bool {
-	x := &cpu.X86
-	return hasAVX512() && x.HasAVX512DQ && x.HasAVX512VL && x.HasAVX512IFMA
-}
-
-func hasAVX512() bool {
-	return cpu.X86.HasAVX512F && os.Getenv(pathVariable) != "avx2" && hasAVX2()
+	x, path := &cpu.X86, os.Getenv(pathVariable)
+	return x.HasAVX512F && x.HasAVX512DQ && x.HasAVX512VL && x.HasAVX512IFMA &&
+		path != "avx2" && hasAVX2()
 }
 
 func hasAVX2() bool {
@@ -36,17 +33,13 @@ func newAffineArithmetic(inputs []bn254.G1Affine) arithmetic {
 }
 
 // tableArithmetic returns a constructor of the fastest arithmetic for inputs that many sums share.
-// Only provers use it, so no verifier depends on the narrow kernels.
+// Only provers use it, so no verifier depends on the AVX2 kernels.
 func tableArithmetic(inputs []bn254.G1Affine) func() arithmetic {
 	if hasIFMA() || !hasAVX2() {
 		return func() arithmetic { return newAffineArithmetic(inputs) }
 	}
-
-	converted, lanes := limbPointsOf(inputs), avx2Lanes
-	if hasAVX512() {
-		lanes = avx512Lanes
-	}
-	return func() arithmetic { return newNarrowArithmetic(converted, lanes) }
+	converted := limbPointsOf(inputs)
+	return func() arithmetic { return newAVX2Arithmetic(converted) }
 }
 
 // padPairs repeats the last pair in the slice's spare capacity, which the kernels read, and returns

@@ -22,31 +22,12 @@ func arithmetics() map[string]constructor {
 	if hasIFMA() {
 		all["ifma"] = newIFMAArithmetic
 	}
-	for _, lanes := range narrowLanes() {
-		all[fmt.Sprint("narrow", lanes)] = func(inputs []bn254.G1Affine) arithmetic {
-			return newNarrowArithmetic(limbPointsOf(inputs), lanes)
+	if cpu.X86.HasAVX2 {
+		all["avx2"] = func(inputs []bn254.G1Affine) arithmetic {
+			return newAVX2Arithmetic(limbPointsOf(inputs))
 		}
 	}
 	return all
-}
-
-// narrowLanes lists the widths of the narrow kernels that this processor can run.
-func narrowLanes() (list []int) {
-	if cpu.X86.HasAVX2 {
-		list = append(list, avx2Lanes)
-	}
-	if cpu.X86.HasAVX512F {
-		list = append(list, avx512Lanes)
-	}
-	return list
-}
-
-// eachNarrow runs a test for each of them.
-func eachNarrow(t *testing.T, test func(t *testing.T, lanes int)) {
-	t.Helper()
-	for _, lanes := range narrowLanes() {
-		t.Run(fmt.Sprint(lanes, " lanes"), func(t *testing.T) { test(t, lanes) })
-	}
 }
 
 func (n *narrow) integer() *big.Int {
@@ -92,18 +73,18 @@ func TestNarrowIsMontgomeryForm(t *testing.T) {
 	}
 }
 
-// TestNarrowLimbsAtBounds adds operands that are not the least residues, as earlier sums may be,
-// and checks that the sums are within the same bounds.
-func TestNarrowLimbsAtBounds(t *testing.T) { eachNarrow(t, addAtBounds) }
-
-func addAtBounds(t *testing.T, lanes int) {
-	t.Helper()
+// TestAVX2LimbsAtBounds adds operands that are not the least residues, as earlier sums may be, and
+// checks that the sums are within the same bounds.
+func TestAVX2LimbsAtBounds(t *testing.T) {
+	if !cpu.X86.HasAVX2 {
+		t.Skip("the processor has no AVX2")
+	}
 	r := rand.New(rand.NewPCG(3, 4))
 	inputs := make([]limbPoint, 256)
 	for i := range inputs {
 		inputs[i] = joinLimbs(extremeLimbs(r), extremeLimbs(r))
 	}
-	a := newNarrowArithmetic(inputs, lanes)
+	a := newAVX2Arithmetic(inputs)
 	a.reserve(additionsMax)
 	least, greatest := topRange()
 	for range 4 {
@@ -122,17 +103,16 @@ func addAtBounds(t *testing.T, lanes int) {
 	}
 }
 
-// TestNarrowSeesEveryFormOfZero adds points whose abscissas differ by p.
-func TestNarrowSeesEveryFormOfZero(t *testing.T) { eachNarrow(t, addFormsOfZero) }
-
-func addFormsOfZero(t *testing.T, lanes int) {
-	t.Helper()
+// TestAVX2SeesEveryFormOfZero adds points whose abscissas differ by p.
+func TestAVX2SeesEveryFormOfZero(t *testing.T) {
+	if !cpu.X86.HasAVX2 {
+		t.Skip("the processor has no AVX2")
+	}
 	var prime narrow
 	for i := range prime {
 		prime[i] = int32(new(big.Int).Rsh(fp.Modulus(), uint(i*narrowBits)).Uint64() & narrowMask)
 	}
-	inputs := []limbPoint{joinLimbs(narrow{}, narrow{1}), joinLimbs(prime, narrow{2})}
-	a := newNarrowArithmetic(inputs, lanes)
+	a := newAVX2Arithmetic([]limbPoint{joinLimbs(narrow{}, narrow{1}), joinLimbs(prime, narrow{2})})
 	a.reserve(1)
 	for i := range 2 {
 		if a.add(0, withSpare([]pair{{inputPlace(i), inputPlace(1 - i)}})) {
@@ -158,11 +138,7 @@ func TestAVX2KernelsNeedNoAVX512(t *testing.T) {
 func TestPathVariable(t *testing.T) {
 	for _, path := range kernel.Paths() {
 		t.Setenv(kernel.PathVariable, string(path))
-		a := tableArithmetic(nil)()
-		got := fmt.Sprintf("%T", a)
-		if narrow, ok := a.(*narrowArithmetic); ok && narrow.lanes == avx2Lanes {
-			got = "avx2"
-		}
+		got := fmt.Sprintf("%T", tableArithmetic(nil)())
 		if !strings.Contains(got, string(path)) {
 			t.Errorf("%s=%s selects %s", kernel.PathVariable, path, got)
 		}

@@ -30,11 +30,10 @@
 // affine form, in batches that share one inversion (buckets.go). A block of 8,192 coefficients of
 // 47 bits takes 35,000 additions.
 //
-// The additions use AVX-512 IFMA, narrow limbs with other AVX-512 or with AVX2, or gnark-crypto's
-// field arithmetic, whichever the processor has; GODEBUG=cpu.avx512f=off and cpu.avx2=off mask the
-// vector ones. All give the same points. A batch with equal or opposite operands falls back to
-// Jacobian additions. A [Verifier] never uses the narrow kernels. The time of a commitment depends
-// on the vector.
+// The additions use AVX-512 IFMA, AVX2 or gnark-crypto's field arithmetic, whichever the processor
+// has; GODEBUG=cpu.avx512f=off and cpu.avx2=off mask the first two. All give the same points. A
+// batch with equal or opposite operands falls back to Jacobian additions. A [Verifier] never uses
+// the AVX2 kernels. The time of a commitment depends on the vector.
 //
 // # Computing openings
 //

@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
+	"golang.org/x/sys/cpu"
 )
 
 // guarded copies a list to memory that begins, or ends, at an inaccessible page.
@@ -42,9 +43,9 @@ func guarded[T any](t *testing.T, list []T, atEnd bool) []T {
 func guardedArithmetics(t *testing.T, points []bn254.G1Affine, n int, atEnd bool) []arithmetic {
 	t.Helper()
 	var list []arithmetic
-	for _, lanes := range narrowLanes() {
-		a := newNarrowArithmetic(guarded(t, limbPointsOf(points), atEnd), lanes)
-		a.sums = guarded(t, make([]limbPoint, (n+lanes-1)/lanes*lanes), atEnd)
+	if cpu.X86.HasAVX2 {
+		a := newAVX2Arithmetic(guarded(t, limbPointsOf(points), atEnd))
+		a.sums = guarded(t, make([]limbPoint, (n+avx2Lanes-1)/avx2Lanes*avx2Lanes), atEnd)
 		a.memory = &guarded(t, make([]limbMemory, 1), atEnd)[0]
 		list = append(list, a)
 	}

@@ -1640,3225 +1640,107 @@ next:
 	VZEROUPPER
 	RET
 
-DATA narrowConstants<>+0(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+8(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+16(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+24(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+32(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+40(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+48(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+56(SB)/8, $0x00000000187cfd47
-DATA narrowConstants<>+64(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+72(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+80(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+88(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+96(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+104(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+112(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+120(SB)/8, $0x00000000010460b6
-DATA narrowConstants<>+128(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+136(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+144(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+152(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+160(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+168(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+176(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+184(SB)/8, $0x000000001c72a34f
-DATA narrowConstants<>+192(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+200(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+208(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+216(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+224(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+232(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+240(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+248(SB)/8, $0x0000000002d522d0
-DATA narrowConstants<>+256(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+264(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+272(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+280(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+288(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+296(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+304(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+312(SB)/8, $0x000000001585d978
-DATA narrowConstants<>+320(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+328(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+336(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+344(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+352(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+360(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+368(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+376(SB)/8, $0x0000000002db40c0
-DATA narrowConstants<>+384(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+392(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+400(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+408(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+416(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+424(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+432(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+440(SB)/8, $0x0000000000a6e141
-DATA narrowConstants<>+448(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+456(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+464(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+472(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+480(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+488(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+496(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+504(SB)/8, $0x000000000e5c2634
-DATA narrowConstants<>+512(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+520(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+528(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+536(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+544(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+552(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+560(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+568(SB)/8, $0x000000000030644e
-DATA narrowConstants<>+576(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+584(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+592(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+600(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+608(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+616(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+624(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+632(SB)/8, $0x0000000017789a9f
-DATA narrowConstants<>+640(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+648(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+656(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+664(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+672(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+680(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+688(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+696(SB)/8, $0x0000000005ffc3dc
-DATA narrowConstants<>+704(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+712(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+720(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+728(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+736(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+744(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+752(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+760(SB)/8, $0x000000000d6bde42
-DATA narrowConstants<>+768(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+776(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+784(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+792(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+800(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+808(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+816(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+824(SB)/8, $0x000000001cf152e3
-DATA narrowConstants<>+832(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+840(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+848(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+856(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+864(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+872(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+880(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+888(SB)/8, $0x0000000018eb055f
-DATA narrowConstants<>+896(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+904(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+912(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+920(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+928(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+936(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+944(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+952(SB)/8, $0x000000000ed815e2
-DATA narrowConstants<>+960(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+968(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+976(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+984(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+992(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+1000(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+1008(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+1016(SB)/8, $0x00000000016626d2
-DATA narrowConstants<>+1024(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1032(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1040(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1048(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1056(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1064(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1072(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1080(SB)/8, $0x000000000b8bab0f
-DATA narrowConstants<>+1088(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1096(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1104(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1112(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1120(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1128(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1136(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1144(SB)/8, $0x000000000006d7c4
-DATA narrowConstants<>+1152(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1160(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1168(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1176(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1184(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1192(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1200(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1208(SB)/8, $0x0000000004866389
-DATA narrowConstants<>+1216(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1224(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1232(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1240(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1248(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1256(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1264(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1272(SB)/8, $0x000000001fffffff
-DATA narrowConstants<>+1280(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1288(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1296(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1304(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1312(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1320(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1328(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1336(SB)/8, $0x8000000000000000
-DATA narrowConstants<>+1344(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1352(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1360(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1368(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1376(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1384(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1392(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1400(SB)/8, $0x7ffffffc00000000
-DATA narrowConstants<>+1408(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1416(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1424(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1432(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1440(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1448(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1456(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1464(SB)/8, $0x00000000000000a9
-DATA narrowConstants<>+1472(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1480(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1488(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1496(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1504(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1512(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1520(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1528(SB)/8, $0xffffffffffffffff
-DATA narrowConstants<>+1536(SB)/8, $0x0000000100000001
-DATA narrowConstants<>+1544(SB)/8, $0x0000000100000001
-DATA narrowConstants<>+1552(SB)/8, $0x0000000100000001
-DATA narrowConstants<>+1560(SB)/8, $0x0000000100000001
-DATA narrowConstants<>+1568(SB)/8, $0x0000000100000001
-DATA narrowConstants<>+1576(SB)/8, $0x0000000100000001
-DATA narrowConstants<>+1584(SB)/8, $0x0000000100000001
-DATA narrowConstants<>+1592(SB)/8, $0x0000000100000001
-GLOBL narrowConstants<>(SB), RODATA|NOPTR, $1600
-
-// func avx512Divisors(kept *uint64, scratch *uint64, inputs *uint64, sums *uint64, pairs *uint32, groups uint64)
-// Requires: AVX, AVX2, AVX512F, CMOV, MMX+
-TEXT ·avx512Divisors(SB), NOSPLIT, $0-48
-	MOVQ kept+0(FP), AX
-	MOVQ inputs+16(FP), CX
-	MOVQ sums+24(FP), DX
-	MOVQ pairs+32(FP), BX
-	MOVQ groups+40(FP), SI
-	MOVQ scratch+8(FP), DI
-	LEAQ narrowConstants<>+0(SB), R8
-
-next:
-	MOVL           (BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	MOVL           8(BX), R9
-	MOVQ           CX, R11
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R11
-	ANDL           $-8, R9
-	ADDQ           R9, R11
-	LEAQ           (R11)(R9*8), R11
-	MOVL           16(BX), R9
-	MOVQ           CX, R12
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R12
-	ANDL           $-8, R9
-	ADDQ           R9, R12
-	LEAQ           (R12)(R9*8), R12
-	MOVL           24(BX), R9
-	MOVQ           CX, R13
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R13
-	ANDL           $-8, R9
-	ADDQ           R9, R13
-	LEAQ           (R13)(R9*8), R13
-	VMOVDQU        (BX), Y0
-	VPSLLQ         $0x3f, Y0, Y0
-	VPOR           1536(R8), Y0, Y0
-	VBROADCASTI128 (R10), Y1
-	VINSERTI128    $0x01, (R12), Y1, Y1
-	VBROADCASTI128 (R11), Y2
-	VINSERTI128    $0x01, (R13), Y2, Y2
-	VPUNPCKLQDQ    Y2, Y1, Y3
-	VPSIGND        Y0, Y3, Y3
-	VMOVDQU        Y3, (AX)
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VMOVDQU        Y1, 64(AX)
-	VBROADCASTI128 16(R10), Y2
-	VINSERTI128    $0x01, 16(R12), Y2, Y2
-	VBROADCASTI128 16(R11), Y4
-	VINSERTI128    $0x01, 16(R13), Y4, Y4
-	VPUNPCKLQDQ    Y4, Y2, Y5
-	VPSIGND        Y0, Y5, Y5
-	VMOVDQU        Y5, 128(AX)
-	VPUNPCKHQDQ    Y4, Y2, Y2
-	VPSIGND        Y0, Y2, Y2
-	VMOVDQU        Y2, 192(AX)
-	VBROADCASTI128 32(R10), Y4
-	VINSERTI128    $0x01, 32(R12), Y4, Y4
-	VBROADCASTI128 32(R11), Y6
-	VINSERTI128    $0x01, 32(R13), Y6, Y6
-	VPUNPCKLQDQ    Y6, Y4, Y7
-	VPSIGND        Y0, Y7, Y7
-	VMOVDQU        Y7, 256(AX)
-	VPUNPCKHQDQ    Y6, Y4, Y4
-	VPSIGND        Y0, Y4, Y4
-	VMOVDQU        Y4, 320(AX)
-	VBROADCASTI128 48(R10), Y6
-	VINSERTI128    $0x01, 48(R12), Y6, Y6
-	VBROADCASTI128 48(R11), Y8
-	VINSERTI128    $0x01, 48(R13), Y8, Y8
-	VPUNPCKLQDQ    Y8, Y6, Y9
-	VPSIGND        Y0, Y9, Y9
-	VMOVDQU        Y9, 384(AX)
-	VPUNPCKHQDQ    Y8, Y6, Y6
-	VPSIGND        Y0, Y6, Y6
-	VMOVDQU        Y6, 448(AX)
-	VBROADCASTI128 56(R10), Y8
-	VINSERTI128    $0x01, 56(R12), Y8, Y8
-	VBROADCASTI128 56(R11), Y10
-	VINSERTI128    $0x01, 56(R13), Y10, Y10
-	VPUNPCKHQDQ    Y10, Y8, Y8
-	VPSIGND        Y0, Y8, Y8
-	VMOVDQU        Y8, 512(AX)
-	MOVL           4(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	MOVL           12(BX), R9
-	MOVQ           CX, R11
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R11
-	ANDL           $-8, R9
-	ADDQ           R9, R11
-	LEAQ           (R11)(R9*8), R11
-	MOVL           20(BX), R9
-	MOVQ           CX, R12
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R12
-	ANDL           $-8, R9
-	ADDQ           R9, R12
-	LEAQ           (R12)(R9*8), R12
-	MOVL           28(BX), R9
-	MOVQ           CX, R13
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R13
-	ANDL           $-8, R9
-	ADDQ           R9, R13
-	LEAQ           (R13)(R9*8), R13
-	VMOVDQU        (BX), Y0
-	VPSRLQ         $0x20, Y0, Y0
-	VPSLLQ         $0x3f, Y0, Y0
-	VPOR           1536(R8), Y0, Y0
-	VBROADCASTI128 (R10), Y10
-	VINSERTI128    $0x01, (R12), Y10, Y10
-	VBROADCASTI128 (R11), Y11
-	VINSERTI128    $0x01, (R13), Y11, Y11
-	VPUNPCKLQDQ    Y11, Y10, Y12
-	VPSIGND        Y0, Y12, Y12
-	VPSUBD         Y3, Y12, Y12
-	VMOVDQU        Y12, 576(AX)
-	VPUNPCKHQDQ    Y11, Y10, Y3
-	VPSIGND        Y0, Y3, Y3
-	VPSUBD         Y1, Y3, Y3
-	VMOVDQU        Y3, 640(AX)
-	VBROADCASTI128 16(R10), Y1
-	VINSERTI128    $0x01, 16(R12), Y1, Y1
-	VBROADCASTI128 16(R11), Y3
-	VINSERTI128    $0x01, 16(R13), Y3, Y3
-	VPUNPCKLQDQ    Y3, Y1, Y10
-	VPSIGND        Y0, Y10, Y10
-	VPSUBD         Y5, Y10, Y10
-	VMOVDQU        Y10, 704(AX)
-	VPUNPCKHQDQ    Y3, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y2, Y1, Y1
-	VMOVDQU        Y1, 768(AX)
-	VBROADCASTI128 32(R10), Y1
-	VINSERTI128    $0x01, 32(R12), Y1, Y1
-	VBROADCASTI128 32(R11), Y2
-	VINSERTI128    $0x01, 32(R13), Y2, Y2
-	VPUNPCKLQDQ    Y2, Y1, Y3
-	VPSIGND        Y0, Y3, Y3
-	VPSUBD         Y7, Y3, Y3
-	VMOVDQU        Y3, 832(AX)
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y4, Y1, Y1
-	VMOVDQU        Y1, 896(AX)
-	VBROADCASTI128 48(R10), Y1
-	VINSERTI128    $0x01, 48(R12), Y1, Y1
-	VBROADCASTI128 48(R11), Y2
-	VINSERTI128    $0x01, 48(R13), Y2, Y2
-	VPUNPCKLQDQ    Y2, Y1, Y3
-	VPSIGND        Y0, Y3, Y3
-	VPSUBD         Y9, Y3, Y3
-	VMOVDQU        Y3, 960(AX)
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y6, Y1, Y1
-	VMOVDQU        Y1, 1024(AX)
-	VBROADCASTI128 56(R10), Y1
-	VINSERTI128    $0x01, 56(R12), Y1, Y1
-	VBROADCASTI128 56(R11), Y2
-	VINSERTI128    $0x01, 56(R13), Y2, Y2
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y8, Y1, Y1
-	VMOVDQU        Y1, 1088(AX)
-	MOVL           32(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	MOVL           40(BX), R9
-	MOVQ           CX, R11
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R11
-	ANDL           $-8, R9
-	ADDQ           R9, R11
-	LEAQ           (R11)(R9*8), R11
-	MOVL           48(BX), R9
-	MOVQ           CX, R12
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R12
-	ANDL           $-8, R9
-	ADDQ           R9, R12
-	LEAQ           (R12)(R9*8), R12
-	MOVL           56(BX), R9
-	MOVQ           CX, R13
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R13
-	ANDL           $-8, R9
-	ADDQ           R9, R13
-	LEAQ           (R13)(R9*8), R13
-	VMOVDQU        32(BX), Y0
-	VPSLLQ         $0x3f, Y0, Y0
-	VPOR           1536(R8), Y0, Y0
-	VBROADCASTI128 (R10), Y1
-	VINSERTI128    $0x01, (R12), Y1, Y1
-	VBROADCASTI128 (R11), Y2
-	VINSERTI128    $0x01, (R13), Y2, Y2
-	VPUNPCKLQDQ    Y2, Y1, Y3
-	VPSIGND        Y0, Y3, Y3
-	VMOVDQU        Y3, 32(AX)
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VMOVDQU        Y1, 96(AX)
-	VBROADCASTI128 16(R10), Y2
-	VINSERTI128    $0x01, 16(R12), Y2, Y2
-	VBROADCASTI128 16(R11), Y4
-	VINSERTI128    $0x01, 16(R13), Y4, Y4
-	VPUNPCKLQDQ    Y4, Y2, Y5
-	VPSIGND        Y0, Y5, Y5
-	VMOVDQU        Y5, 160(AX)
-	VPUNPCKHQDQ    Y4, Y2, Y2
-	VPSIGND        Y0, Y2, Y2
-	VMOVDQU        Y2, 224(AX)
-	VBROADCASTI128 32(R10), Y4
-	VINSERTI128    $0x01, 32(R12), Y4, Y4
-	VBROADCASTI128 32(R11), Y6
-	VINSERTI128    $0x01, 32(R13), Y6, Y6
-	VPUNPCKLQDQ    Y6, Y4, Y7
-	VPSIGND        Y0, Y7, Y7
-	VMOVDQU        Y7, 288(AX)
-	VPUNPCKHQDQ    Y6, Y4, Y4
-	VPSIGND        Y0, Y4, Y4
-	VMOVDQU        Y4, 352(AX)
-	VBROADCASTI128 48(R10), Y6
-	VINSERTI128    $0x01, 48(R12), Y6, Y6
-	VBROADCASTI128 48(R11), Y8
-	VINSERTI128    $0x01, 48(R13), Y8, Y8
-	VPUNPCKLQDQ    Y8, Y6, Y9
-	VPSIGND        Y0, Y9, Y9
-	VMOVDQU        Y9, 416(AX)
-	VPUNPCKHQDQ    Y8, Y6, Y6
-	VPSIGND        Y0, Y6, Y6
-	VMOVDQU        Y6, 480(AX)
-	VBROADCASTI128 56(R10), Y8
-	VINSERTI128    $0x01, 56(R12), Y8, Y8
-	VBROADCASTI128 56(R11), Y10
-	VINSERTI128    $0x01, 56(R13), Y10, Y10
-	VPUNPCKHQDQ    Y10, Y8, Y8
-	VPSIGND        Y0, Y8, Y8
-	VMOVDQU        Y8, 544(AX)
-	MOVL           36(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	MOVL           44(BX), R9
-	MOVQ           CX, R11
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R11
-	ANDL           $-8, R9
-	ADDQ           R9, R11
-	LEAQ           (R11)(R9*8), R11
-	MOVL           52(BX), R9
-	MOVQ           CX, R12
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R12
-	ANDL           $-8, R9
-	ADDQ           R9, R12
-	LEAQ           (R12)(R9*8), R12
-	MOVL           60(BX), R9
-	MOVQ           CX, R13
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R13
-	ANDL           $-8, R9
-	ADDQ           R9, R13
-	LEAQ           (R13)(R9*8), R13
-	VMOVDQU        32(BX), Y0
-	VPSRLQ         $0x20, Y0, Y0
-	VPSLLQ         $0x3f, Y0, Y0
-	VPOR           1536(R8), Y0, Y0
-	VBROADCASTI128 (R10), Y10
-	VINSERTI128    $0x01, (R12), Y10, Y10
-	VBROADCASTI128 (R11), Y11
-	VINSERTI128    $0x01, (R13), Y11, Y11
-	VPUNPCKLQDQ    Y11, Y10, Y12
-	VPSIGND        Y0, Y12, Y12
-	VPSUBD         Y3, Y12, Y12
-	VMOVDQU        Y12, 608(AX)
-	VPUNPCKHQDQ    Y11, Y10, Y3
-	VPSIGND        Y0, Y3, Y3
-	VPSUBD         Y1, Y3, Y3
-	VMOVDQU        Y3, 672(AX)
-	VBROADCASTI128 16(R10), Y1
-	VINSERTI128    $0x01, 16(R12), Y1, Y1
-	VBROADCASTI128 16(R11), Y3
-	VINSERTI128    $0x01, 16(R13), Y3, Y3
-	VPUNPCKLQDQ    Y3, Y1, Y10
-	VPSIGND        Y0, Y10, Y10
-	VPSUBD         Y5, Y10, Y10
-	VMOVDQU        Y10, 736(AX)
-	VPUNPCKHQDQ    Y3, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y2, Y1, Y1
-	VMOVDQU        Y1, 800(AX)
-	VBROADCASTI128 32(R10), Y1
-	VINSERTI128    $0x01, 32(R12), Y1, Y1
-	VBROADCASTI128 32(R11), Y2
-	VINSERTI128    $0x01, 32(R13), Y2, Y2
-	VPUNPCKLQDQ    Y2, Y1, Y3
-	VPSIGND        Y0, Y3, Y3
-	VPSUBD         Y7, Y3, Y3
-	VMOVDQU        Y3, 864(AX)
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y4, Y1, Y1
-	VMOVDQU        Y1, 928(AX)
-	VBROADCASTI128 48(R10), Y1
-	VINSERTI128    $0x01, 48(R12), Y1, Y1
-	VBROADCASTI128 48(R11), Y2
-	VINSERTI128    $0x01, 48(R13), Y2, Y2
-	VPUNPCKLQDQ    Y2, Y1, Y3
-	VPSIGND        Y0, Y3, Y3
-	VPSUBD         Y9, Y3, Y3
-	VMOVDQU        Y3, 992(AX)
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y6, Y1, Y1
-	VMOVDQU        Y1, 1056(AX)
-	VBROADCASTI128 56(R10), Y1
-	VINSERTI128    $0x01, 56(R12), Y1, Y1
-	VBROADCASTI128 56(R11), Y2
-	VINSERTI128    $0x01, 56(R13), Y2, Y2
-	VPUNPCKHQDQ    Y2, Y1, Y1
-	VPSIGND        Y0, Y1, Y1
-	VPSUBD         Y8, Y1, Y1
-	VMOVDQU        Y1, 1120(AX)
-	VMOVSHDUP      576(AX), Z0
-	VPMULDQ        (DI), Z0, Z1
-	VPADDQ         1280(R8), Z1, Z1
-	VPMULDQ        64(DI), Z0, Z2
-	VPADDQ         1344(R8), Z2, Z2
-	VPMULDQ        128(DI), Z0, Z3
-	VPADDQ         1344(R8), Z3, Z3
-	VPMULDQ        192(DI), Z0, Z4
-	VPADDQ         1344(R8), Z4, Z4
-	VPMULDQ        256(DI), Z0, Z5
-	VPADDQ         1344(R8), Z5, Z5
-	VPMULDQ        320(DI), Z0, Z6
-	VPADDQ         1344(R8), Z6, Z6
-	VPMULDQ        384(DI), Z0, Z7
-	VPADDQ         1344(R8), Z7, Z7
-	VPMULDQ        448(DI), Z0, Z8
-	VPADDQ         1344(R8), Z8, Z8
-	VPMULDQ        512(DI), Z0, Z0
-	VPADDQ         1344(R8), Z0, Z0
-	VPSRLQ         $0x1d, Z1, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPANDQ         1216(R8), Z1, Z1
-	VPMULDQ        576(R8), Z1, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        640(R8), Z1, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        704(R8), Z1, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        768(R8), Z1, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        832(R8), Z1, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        896(R8), Z1, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        960(R8), Z1, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        1024(R8), Z1, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        1088(R8), Z1, Z1
-	VPADDQ         1344(R8), Z1, Z1
-	MOVL           128(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      640(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPSRLQ         $0x1d, Z2, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPANDQ         1216(R8), Z2, Z2
-	VPMULDQ        576(R8), Z2, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        640(R8), Z2, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        704(R8), Z2, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        768(R8), Z2, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        832(R8), Z2, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        896(R8), Z2, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        960(R8), Z2, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        1024(R8), Z2, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        1088(R8), Z2, Z2
-	VPADDQ         1344(R8), Z2, Z2
-	MOVL           136(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      704(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPSRLQ         $0x1d, Z3, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPANDQ         1216(R8), Z3, Z3
-	VPMULDQ        576(R8), Z3, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        640(R8), Z3, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        704(R8), Z3, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        768(R8), Z3, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        832(R8), Z3, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        896(R8), Z3, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        960(R8), Z3, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        1024(R8), Z3, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        1088(R8), Z3, Z3
-	VPADDQ         1344(R8), Z3, Z3
-	MOVL           144(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      768(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPSRLQ         $0x1d, Z4, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPANDQ         1216(R8), Z4, Z4
-	VPMULDQ        576(R8), Z4, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        640(R8), Z4, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        704(R8), Z4, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        768(R8), Z4, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        832(R8), Z4, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        896(R8), Z4, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        960(R8), Z4, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        1024(R8), Z4, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        1088(R8), Z4, Z4
-	VPADDQ         1344(R8), Z4, Z4
-	MOVL           152(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      832(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPSRLQ         $0x1d, Z5, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPANDQ         1216(R8), Z5, Z5
-	VPMULDQ        576(R8), Z5, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        640(R8), Z5, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        704(R8), Z5, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        768(R8), Z5, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        832(R8), Z5, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        896(R8), Z5, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        960(R8), Z5, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        1024(R8), Z5, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        1088(R8), Z5, Z5
-	VPADDQ         1344(R8), Z5, Z5
-	MOVL           160(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      896(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPSRLQ         $0x1d, Z6, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPANDQ         1216(R8), Z6, Z6
-	VPMULDQ        576(R8), Z6, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        640(R8), Z6, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        704(R8), Z6, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        768(R8), Z6, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        832(R8), Z6, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        896(R8), Z6, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        960(R8), Z6, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        1024(R8), Z6, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        1088(R8), Z6, Z6
-	VPADDQ         1344(R8), Z6, Z6
-	MOVL           168(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      960(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPSRLQ         $0x1d, Z7, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPANDQ         1216(R8), Z7, Z7
-	VPMULDQ        576(R8), Z7, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        640(R8), Z7, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        704(R8), Z7, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        768(R8), Z7, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        832(R8), Z7, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        896(R8), Z7, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        960(R8), Z7, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        1024(R8), Z7, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        1088(R8), Z7, Z7
-	VPADDQ         1344(R8), Z7, Z7
-	MOVL           176(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      1024(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPSRLQ         $0x1d, Z8, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPANDQ         1216(R8), Z8, Z8
-	VPMULDQ        576(R8), Z8, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        640(R8), Z8, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        704(R8), Z8, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        768(R8), Z8, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        832(R8), Z8, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        896(R8), Z8, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        960(R8), Z8, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        1024(R8), Z8, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        1088(R8), Z8, Z8
-	VPADDQ         1344(R8), Z8, Z8
-	MOVL           184(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVSHDUP      1088(AX), Z9
-	VPMULDQ        (DI), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        64(DI), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        128(DI), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        192(DI), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        256(DI), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        320(DI), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        384(DI), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        448(DI), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        512(DI), Z9, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULUDQ       1152(R8), Z0, Z9
-	VPANDQ         1216(R8), Z9, Z9
-	VPMULDQ        (R8), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        64(R8), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        128(R8), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        192(R8), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        256(R8), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        320(R8), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        384(R8), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        448(R8), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        512(R8), Z9, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPSRLQ         $0x1d, Z0, Z0
-	VPADDQ         Z0, Z1, Z1
-	VPANDQ         1216(R8), Z1, Z0
-	VMOVDQU64      Z0, 1152(AX)
-	VPSRLQ         $0x1d, Z1, Z0
-	VPADDQ         Z0, Z2, Z2
-	VPANDQ         1216(R8), Z2, Z0
-	VMOVDQU64      Z0, 1216(AX)
-	VPSRLQ         $0x1d, Z2, Z0
-	VPADDQ         Z0, Z3, Z3
-	VPANDQ         1216(R8), Z3, Z0
-	VMOVDQU64      Z0, 1280(AX)
-	VPSRLQ         $0x1d, Z3, Z0
-	VPADDQ         Z0, Z4, Z4
-	VPANDQ         1216(R8), Z4, Z0
-	VMOVDQU64      Z0, 1344(AX)
-	VPSRLQ         $0x1d, Z4, Z0
-	VPADDQ         Z0, Z5, Z5
-	VPANDQ         1216(R8), Z5, Z0
-	VMOVDQU64      Z0, 1408(AX)
-	VPSRLQ         $0x1d, Z5, Z0
-	VPADDQ         Z0, Z6, Z6
-	VPANDQ         1216(R8), Z6, Z0
-	VMOVDQU64      Z0, 1472(AX)
-	VPSRLQ         $0x1d, Z6, Z0
-	VPADDQ         Z0, Z7, Z7
-	VPANDQ         1216(R8), Z7, Z0
-	VMOVDQU64      Z0, 1536(AX)
-	VPSRLQ         $0x1d, Z7, Z0
-	VPADDQ         Z0, Z8, Z8
-	VPANDQ         1216(R8), Z8, Z0
-	VMOVDQU64      Z0, 1600(AX)
-	VPSRLQ         $0x1d, Z8, Z0
-	VMOVDQU64      Z0, 1664(AX)
-	VMOVDQU64      (DI), Z0
-	VPMULDQ        576(AX), Z0, Z1
-	VPADDQ         1280(R8), Z1, Z1
-	VPMULDQ        640(AX), Z0, Z2
-	VPADDQ         1344(R8), Z2, Z2
-	VPMULDQ        704(AX), Z0, Z3
-	VPADDQ         1344(R8), Z3, Z3
-	VPMULDQ        768(AX), Z0, Z4
-	VPADDQ         1344(R8), Z4, Z4
-	VPMULDQ        832(AX), Z0, Z5
-	VPADDQ         1344(R8), Z5, Z5
-	VPMULDQ        896(AX), Z0, Z6
-	VPADDQ         1344(R8), Z6, Z6
-	VPMULDQ        960(AX), Z0, Z7
-	VPADDQ         1344(R8), Z7, Z7
-	VPMULDQ        1024(AX), Z0, Z8
-	VPADDQ         1344(R8), Z8, Z8
-	VPMULDQ        1088(AX), Z0, Z0
-	VPADDQ         1344(R8), Z0, Z0
-	VPSRLQ         $0x1d, Z1, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPANDQ         1216(R8), Z1, Z1
-	VPMULDQ        576(R8), Z1, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        640(R8), Z1, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        704(R8), Z1, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        768(R8), Z1, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        832(R8), Z1, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        896(R8), Z1, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        960(R8), Z1, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        1024(R8), Z1, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        1088(R8), Z1, Z1
-	VPADDQ         1344(R8), Z1, Z1
-	MOVL           132(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      64(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPSRLQ         $0x1d, Z2, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPANDQ         1216(R8), Z2, Z2
-	VPMULDQ        576(R8), Z2, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        640(R8), Z2, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        704(R8), Z2, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        768(R8), Z2, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        832(R8), Z2, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        896(R8), Z2, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        960(R8), Z2, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        1024(R8), Z2, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        1088(R8), Z2, Z2
-	VPADDQ         1344(R8), Z2, Z2
-	MOVL           140(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      128(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPSRLQ         $0x1d, Z3, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPANDQ         1216(R8), Z3, Z3
-	VPMULDQ        576(R8), Z3, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        640(R8), Z3, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        704(R8), Z3, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        768(R8), Z3, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        832(R8), Z3, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        896(R8), Z3, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        960(R8), Z3, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        1024(R8), Z3, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        1088(R8), Z3, Z3
-	VPADDQ         1344(R8), Z3, Z3
-	MOVL           148(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      192(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPSRLQ         $0x1d, Z4, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPANDQ         1216(R8), Z4, Z4
-	VPMULDQ        576(R8), Z4, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        640(R8), Z4, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        704(R8), Z4, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        768(R8), Z4, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        832(R8), Z4, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        896(R8), Z4, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        960(R8), Z4, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        1024(R8), Z4, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        1088(R8), Z4, Z4
-	VPADDQ         1344(R8), Z4, Z4
-	MOVL           156(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      256(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPSRLQ         $0x1d, Z5, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPANDQ         1216(R8), Z5, Z5
-	VPMULDQ        576(R8), Z5, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        640(R8), Z5, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        704(R8), Z5, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        768(R8), Z5, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        832(R8), Z5, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        896(R8), Z5, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        960(R8), Z5, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        1024(R8), Z5, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        1088(R8), Z5, Z5
-	VPADDQ         1344(R8), Z5, Z5
-	MOVL           164(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      320(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPSRLQ         $0x1d, Z6, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPANDQ         1216(R8), Z6, Z6
-	VPMULDQ        576(R8), Z6, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        640(R8), Z6, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        704(R8), Z6, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        768(R8), Z6, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        832(R8), Z6, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        896(R8), Z6, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        960(R8), Z6, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        1024(R8), Z6, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        1088(R8), Z6, Z6
-	VPADDQ         1344(R8), Z6, Z6
-	MOVL           172(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      384(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPSRLQ         $0x1d, Z7, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPANDQ         1216(R8), Z7, Z7
-	VPMULDQ        576(R8), Z7, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULDQ        640(R8), Z7, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        704(R8), Z7, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        768(R8), Z7, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        832(R8), Z7, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        896(R8), Z7, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        960(R8), Z7, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        1024(R8), Z7, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        1088(R8), Z7, Z7
-	VPADDQ         1344(R8), Z7, Z7
-	MOVL           180(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      448(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z8, Z8
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPSRLQ         $0x1d, Z8, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPANDQ         1216(R8), Z8, Z8
-	VPMULDQ        576(R8), Z8, Z9
-	VPADDQ         Z9, Z0, Z0
-	VPMULDQ        640(R8), Z8, Z9
-	VPADDQ         Z9, Z1, Z1
-	VPMULDQ        704(R8), Z8, Z9
-	VPADDQ         Z9, Z2, Z2
-	VPMULDQ        768(R8), Z8, Z9
-	VPADDQ         Z9, Z3, Z3
-	VPMULDQ        832(R8), Z8, Z9
-	VPADDQ         Z9, Z4, Z4
-	VPMULDQ        896(R8), Z8, Z9
-	VPADDQ         Z9, Z5, Z5
-	VPMULDQ        960(R8), Z8, Z9
-	VPADDQ         Z9, Z6, Z6
-	VPMULDQ        1024(R8), Z8, Z9
-	VPADDQ         Z9, Z7, Z7
-	VPMULDQ        1088(R8), Z8, Z8
-	VPADDQ         1344(R8), Z8, Z8
-	MOVL           188(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	VMOVDQU64      512(DI), Z9
-	VPMULDQ        576(AX), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        640(AX), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        704(AX), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        768(AX), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        832(AX), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        896(AX), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        960(AX), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        1024(AX), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        1088(AX), Z9, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPMULUDQ       1152(R8), Z0, Z9
-	VPANDQ         1216(R8), Z9, Z9
-	VPMULDQ        (R8), Z9, Z10
-	VPADDQ         Z10, Z0, Z0
-	VPMULDQ        64(R8), Z9, Z10
-	VPADDQ         Z10, Z1, Z1
-	VPMULDQ        128(R8), Z9, Z10
-	VPADDQ         Z10, Z2, Z2
-	VPMULDQ        192(R8), Z9, Z10
-	VPADDQ         Z10, Z3, Z3
-	VPMULDQ        256(R8), Z9, Z10
-	VPADDQ         Z10, Z4, Z4
-	VPMULDQ        320(R8), Z9, Z10
-	VPADDQ         Z10, Z5, Z5
-	VPMULDQ        384(R8), Z9, Z10
-	VPADDQ         Z10, Z6, Z6
-	VPMULDQ        448(R8), Z9, Z10
-	VPADDQ         Z10, Z7, Z7
-	VPMULDQ        512(R8), Z9, Z9
-	VPADDQ         Z9, Z8, Z8
-	VPSRLQ         $0x1d, Z0, Z0
-	VPADDQ         Z0, Z1, Z1
-	VPANDQ         1216(R8), Z1, Z0
-	VMOVDQU64      Z0, (DI)
-	VPSRLQ         $0x1d, Z1, Z0
-	VPADDQ         Z0, Z2, Z2
-	VPANDQ         1216(R8), Z2, Z0
-	VMOVDQU64      Z0, 64(DI)
-	VPSRLQ         $0x1d, Z2, Z0
-	VPADDQ         Z0, Z3, Z3
-	VPANDQ         1216(R8), Z3, Z0
-	VMOVDQU64      Z0, 128(DI)
-	VPSRLQ         $0x1d, Z3, Z0
-	VPADDQ         Z0, Z4, Z4
-	VPANDQ         1216(R8), Z4, Z0
-	VMOVDQU64      Z0, 192(DI)
-	VPSRLQ         $0x1d, Z4, Z0
-	VPADDQ         Z0, Z5, Z5
-	VPANDQ         1216(R8), Z5, Z0
-	VMOVDQU64      Z0, 256(DI)
-	VPSRLQ         $0x1d, Z5, Z0
-	VPADDQ         Z0, Z6, Z6
-	VPANDQ         1216(R8), Z6, Z0
-	VMOVDQU64      Z0, 320(DI)
-	VPSRLQ         $0x1d, Z6, Z0
-	VPADDQ         Z0, Z7, Z7
-	VPANDQ         1216(R8), Z7, Z0
-	VMOVDQU64      Z0, 384(DI)
-	VPSRLQ         $0x1d, Z7, Z0
-	VPADDQ         Z0, Z8, Z8
-	VPANDQ         1216(R8), Z8, Z0
-	VMOVDQU64      Z0, 448(DI)
-	VPSRLQ         $0x1d, Z8, Z0
-	VMOVDQU64      Z0, 512(DI)
-	ADDQ           $0x000006c0, AX
-	ADDQ           $0x40, BX
-	DECQ           SI
-	JNZ            next
-	VZEROUPPER
-	RET
-
-// func avx512Sums(out *uint64, kept *uint64, scratch *uint64, groups uint64)
-// Requires: AVX, AVX2, AVX512F, MMX+
-TEXT ·avx512Sums(SB), NOSPLIT, $0-32
-	MOVQ out+0(FP), AX
-	MOVQ kept+8(FP), CX
-	MOVQ scratch+16(FP), DX
-	LEAQ narrowConstants<>+0(SB), BX
-	MOVQ groups+24(FP), SI
-
-next:
-	VMOVDQU64    (DX), Z0
-	VPMULDQ      1152(CX), Z0, Z1
-	VPADDQ       1280(BX), Z1, Z1
-	VPMULDQ      1216(CX), Z0, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VPMULDQ      1280(CX), Z0, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VPMULDQ      1344(CX), Z0, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VPMULDQ      1408(CX), Z0, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VPMULDQ      1472(CX), Z0, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VPMULDQ      1536(CX), Z0, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VPMULDQ      1600(CX), Z0, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VPMULDQ      1664(CX), Z0, Z0
-	VPADDQ       1344(BX), Z0, Z0
-	VPSRLQ       $0x1d, Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPANDQ       1216(BX), Z1, Z1
-	VPMULDQ      576(BX), Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      640(BX), Z1, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      704(BX), Z1, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      768(BX), Z1, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      832(BX), Z1, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      896(BX), Z1, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      960(BX), Z1, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      1024(BX), Z1, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1088(BX), Z1, Z1
-	VPADDQ       1344(BX), Z1, Z1
-	VMOVDQU64    64(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPSRLQ       $0x1d, Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPANDQ       1216(BX), Z2, Z2
-	VPMULDQ      576(BX), Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      640(BX), Z2, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      704(BX), Z2, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      768(BX), Z2, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      832(BX), Z2, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      896(BX), Z2, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      960(BX), Z2, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1024(BX), Z2, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1088(BX), Z2, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VMOVDQU64    128(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPSRLQ       $0x1d, Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPANDQ       1216(BX), Z3, Z3
-	VPMULDQ      576(BX), Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      640(BX), Z3, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      704(BX), Z3, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      768(BX), Z3, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      832(BX), Z3, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      896(BX), Z3, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      960(BX), Z3, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1024(BX), Z3, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1088(BX), Z3, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VMOVDQU64    192(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPSRLQ       $0x1d, Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPANDQ       1216(BX), Z4, Z4
-	VPMULDQ      576(BX), Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      640(BX), Z4, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      704(BX), Z4, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      768(BX), Z4, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      832(BX), Z4, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      896(BX), Z4, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      960(BX), Z4, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1024(BX), Z4, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1088(BX), Z4, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VMOVDQU64    256(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPSRLQ       $0x1d, Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPANDQ       1216(BX), Z5, Z5
-	VPMULDQ      576(BX), Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      640(BX), Z5, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      704(BX), Z5, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      768(BX), Z5, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      832(BX), Z5, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      896(BX), Z5, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      960(BX), Z5, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1024(BX), Z5, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1088(BX), Z5, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VMOVDQU64    320(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPSRLQ       $0x1d, Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPANDQ       1216(BX), Z6, Z6
-	VPMULDQ      576(BX), Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      640(BX), Z6, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      704(BX), Z6, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      768(BX), Z6, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      832(BX), Z6, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      896(BX), Z6, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      960(BX), Z6, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1024(BX), Z6, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1088(BX), Z6, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VMOVDQU64    384(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPSRLQ       $0x1d, Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPANDQ       1216(BX), Z7, Z7
-	VPMULDQ      576(BX), Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      640(BX), Z7, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      704(BX), Z7, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      768(BX), Z7, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      832(BX), Z7, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      896(BX), Z7, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      960(BX), Z7, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1024(BX), Z7, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1088(BX), Z7, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VMOVDQU64    448(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPSRLQ       $0x1d, Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPANDQ       1216(BX), Z8, Z8
-	VPMULDQ      576(BX), Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      640(BX), Z8, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      704(BX), Z8, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      768(BX), Z8, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      832(BX), Z8, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      896(BX), Z8, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      960(BX), Z8, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1024(BX), Z8, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      1088(BX), Z8, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VMOVDQU64    512(DX), Z9
-	VPMULDQ      1152(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1216(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1280(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1344(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1408(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1472(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1536(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1600(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1664(CX), Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULUDQ     1152(BX), Z0, Z9
-	VPANDQ       1216(BX), Z9, Z9
-	VPMULDQ      (BX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      64(BX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      128(BX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      192(BX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      256(BX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      320(BX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      384(BX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      448(BX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      512(BX), Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPSRLQ       $0x1d, Z0, Z0
-	VPADDQ       Z0, Z1, Z1
-	VPANDQ       1216(BX), Z1, Z0
-	VMOVDQU64    Z0, 576(DX)
-	VPSRLQ       $0x1d, Z1, Z0
-	VPADDQ       Z0, Z2, Z2
-	VPANDQ       1216(BX), Z2, Z0
-	VMOVDQU64    Z0, 640(DX)
-	VPSRLQ       $0x1d, Z2, Z0
-	VPADDQ       Z0, Z3, Z3
-	VPANDQ       1216(BX), Z3, Z0
-	VMOVDQU64    Z0, 704(DX)
-	VPSRLQ       $0x1d, Z3, Z0
-	VPADDQ       Z0, Z4, Z4
-	VPANDQ       1216(BX), Z4, Z0
-	VMOVDQU64    Z0, 768(DX)
-	VPSRLQ       $0x1d, Z4, Z0
-	VPADDQ       Z0, Z5, Z5
-	VPANDQ       1216(BX), Z5, Z0
-	VMOVDQU64    Z0, 832(DX)
-	VPSRLQ       $0x1d, Z5, Z0
-	VPADDQ       Z0, Z6, Z6
-	VPANDQ       1216(BX), Z6, Z0
-	VMOVDQU64    Z0, 896(DX)
-	VPSRLQ       $0x1d, Z6, Z0
-	VPADDQ       Z0, Z7, Z7
-	VPANDQ       1216(BX), Z7, Z0
-	VMOVDQU64    Z0, 960(DX)
-	VPSRLQ       $0x1d, Z7, Z0
-	VPADDQ       Z0, Z8, Z8
-	VPANDQ       1216(BX), Z8, Z0
-	VMOVDQU64    Z0, 1024(DX)
-	VPSRLQ       $0x1d, Z8, Z0
-	VMOVDQU64    Z0, 1088(DX)
-	PREFETCHT0   -1152(AX)
-	PREFETCHT0   -1088(AX)
-	PREFETCHT0   -1024(AX)
-	PREFETCHT0   -960(AX)
-	PREFETCHT0   -896(AX)
-	PREFETCHT0   -832(AX)
-	PREFETCHT0   -768(AX)
-	PREFETCHT0   -704(AX)
-	PREFETCHT0   -640(AX)
-	VMOVDQU64    (DX), Z0
-	VPMULDQ      576(CX), Z0, Z1
-	VPADDQ       1280(BX), Z1, Z1
-	VPMULDQ      640(CX), Z0, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VPMULDQ      704(CX), Z0, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VPMULDQ      768(CX), Z0, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VPMULDQ      832(CX), Z0, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VPMULDQ      896(CX), Z0, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VPMULDQ      960(CX), Z0, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VPMULDQ      1024(CX), Z0, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VPMULDQ      1088(CX), Z0, Z0
-	VPADDQ       1344(BX), Z0, Z0
-	VPSRLQ       $0x1d, Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPANDQ       1216(BX), Z1, Z1
-	VPMULDQ      576(BX), Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      640(BX), Z1, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      704(BX), Z1, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      768(BX), Z1, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      832(BX), Z1, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      896(BX), Z1, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      960(BX), Z1, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      1024(BX), Z1, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1088(BX), Z1, Z1
-	VPADDQ       1344(BX), Z1, Z1
-	VMOVDQU64    64(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPSRLQ       $0x1d, Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPANDQ       1216(BX), Z2, Z2
-	VPMULDQ      576(BX), Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      640(BX), Z2, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      704(BX), Z2, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      768(BX), Z2, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      832(BX), Z2, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      896(BX), Z2, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      960(BX), Z2, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1024(BX), Z2, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1088(BX), Z2, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VMOVDQU64    128(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPSRLQ       $0x1d, Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPANDQ       1216(BX), Z3, Z3
-	VPMULDQ      576(BX), Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      640(BX), Z3, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      704(BX), Z3, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      768(BX), Z3, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      832(BX), Z3, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      896(BX), Z3, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      960(BX), Z3, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1024(BX), Z3, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1088(BX), Z3, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VMOVDQU64    192(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPSRLQ       $0x1d, Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPANDQ       1216(BX), Z4, Z4
-	VPMULDQ      576(BX), Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      640(BX), Z4, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      704(BX), Z4, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      768(BX), Z4, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      832(BX), Z4, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      896(BX), Z4, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      960(BX), Z4, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1024(BX), Z4, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1088(BX), Z4, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VMOVDQU64    256(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPSRLQ       $0x1d, Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPANDQ       1216(BX), Z5, Z5
-	VPMULDQ      576(BX), Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      640(BX), Z5, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      704(BX), Z5, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      768(BX), Z5, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      832(BX), Z5, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      896(BX), Z5, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      960(BX), Z5, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1024(BX), Z5, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1088(BX), Z5, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VMOVDQU64    320(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPSRLQ       $0x1d, Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPANDQ       1216(BX), Z6, Z6
-	VPMULDQ      576(BX), Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      640(BX), Z6, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      704(BX), Z6, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      768(BX), Z6, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      832(BX), Z6, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      896(BX), Z6, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      960(BX), Z6, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1024(BX), Z6, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1088(BX), Z6, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VMOVDQU64    384(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPSRLQ       $0x1d, Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPANDQ       1216(BX), Z7, Z7
-	VPMULDQ      576(BX), Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      640(BX), Z7, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      704(BX), Z7, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      768(BX), Z7, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      832(BX), Z7, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      896(BX), Z7, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      960(BX), Z7, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1024(BX), Z7, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1088(BX), Z7, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VMOVDQU64    448(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPSRLQ       $0x1d, Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPANDQ       1216(BX), Z8, Z8
-	VPMULDQ      576(BX), Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      640(BX), Z8, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      704(BX), Z8, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      768(BX), Z8, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      832(BX), Z8, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      896(BX), Z8, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      960(BX), Z8, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1024(BX), Z8, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      1088(BX), Z8, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VMOVDQU64    512(DX), Z9
-	VPMULDQ      576(CX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      640(CX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      704(CX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      768(CX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      832(CX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      896(CX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      960(CX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1024(CX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1088(CX), Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULUDQ     1152(BX), Z0, Z9
-	VPANDQ       1216(BX), Z9, Z9
-	VPMULDQ      (BX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      64(BX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      128(BX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      192(BX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      256(BX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      320(BX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      384(BX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      448(BX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      512(BX), Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPSRLQ       $0x1d, Z0, Z0
-	VPADDQ       Z0, Z1, Z1
-	VPANDQ       1216(BX), Z1, Z0
-	VMOVDQU64    Z0, (DX)
-	VPSRLQ       $0x1d, Z1, Z0
-	VPADDQ       Z0, Z2, Z2
-	VPANDQ       1216(BX), Z2, Z0
-	VMOVDQU64    Z0, 64(DX)
-	VPSRLQ       $0x1d, Z2, Z0
-	VPADDQ       Z0, Z3, Z3
-	VPANDQ       1216(BX), Z3, Z0
-	VMOVDQU64    Z0, 128(DX)
-	VPSRLQ       $0x1d, Z3, Z0
-	VPADDQ       Z0, Z4, Z4
-	VPANDQ       1216(BX), Z4, Z0
-	VMOVDQU64    Z0, 192(DX)
-	VPSRLQ       $0x1d, Z4, Z0
-	VPADDQ       Z0, Z5, Z5
-	VPANDQ       1216(BX), Z5, Z0
-	VMOVDQU64    Z0, 256(DX)
-	VPSRLQ       $0x1d, Z5, Z0
-	VPADDQ       Z0, Z6, Z6
-	VPANDQ       1216(BX), Z6, Z0
-	VMOVDQU64    Z0, 320(DX)
-	VPSRLQ       $0x1d, Z6, Z0
-	VPADDQ       Z0, Z7, Z7
-	VPANDQ       1216(BX), Z7, Z0
-	VMOVDQU64    Z0, 384(DX)
-	VPSRLQ       $0x1d, Z7, Z0
-	VPADDQ       Z0, Z8, Z8
-	VPANDQ       1216(BX), Z8, Z0
-	VMOVDQU64    Z0, 448(DX)
-	VPSRLQ       $0x1d, Z8, Z0
-	VMOVDQU64    Z0, 512(DX)
-	VMOVDQU64    576(DX), Z0
-	VPMULDQ      Z0, Z0, Z1
-	VPADDQ       1280(BX), Z1, Z1
-	VPADDD       Z0, Z0, Z0
-	VPMULDQ      640(DX), Z0, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VPMULDQ      704(DX), Z0, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VPMULDQ      768(DX), Z0, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VPMULDQ      832(DX), Z0, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VPMULDQ      896(DX), Z0, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VPMULDQ      960(DX), Z0, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VPMULDQ      1024(DX), Z0, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VPMULDQ      1088(DX), Z0, Z0
-	VPADDQ       1344(BX), Z0, Z0
-	VPSRLQ       $0x1d, Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPANDQ       1216(BX), Z1, Z1
-	VPMULDQ      576(BX), Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      640(BX), Z1, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      704(BX), Z1, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      768(BX), Z1, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      832(BX), Z1, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      896(BX), Z1, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      960(BX), Z1, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      1024(BX), Z1, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1088(BX), Z1, Z1
-	VPADDQ       1344(BX), Z1, Z1
-	VMOVDQU64    640(DX), Z9
-	VPMULDQ      Z9, Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPADDD       Z9, Z9, Z9
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPSRLQ       $0x1d, Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPANDQ       1216(BX), Z2, Z2
-	VPMULDQ      576(BX), Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      640(BX), Z2, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      704(BX), Z2, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      768(BX), Z2, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      832(BX), Z2, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      896(BX), Z2, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      960(BX), Z2, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1024(BX), Z2, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1088(BX), Z2, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VMOVDQU64    704(DX), Z9
-	VPMULDQ      Z9, Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPADDD       Z9, Z9, Z9
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPSRLQ       $0x1d, Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPANDQ       1216(BX), Z3, Z3
-	VPMULDQ      576(BX), Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      640(BX), Z3, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      704(BX), Z3, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      768(BX), Z3, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      832(BX), Z3, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      896(BX), Z3, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      960(BX), Z3, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1024(BX), Z3, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1088(BX), Z3, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VMOVDQU64    768(DX), Z9
-	VPMULDQ      Z9, Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPADDD       Z9, Z9, Z9
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPSRLQ       $0x1d, Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPANDQ       1216(BX), Z4, Z4
-	VPMULDQ      576(BX), Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      640(BX), Z4, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      704(BX), Z4, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      768(BX), Z4, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      832(BX), Z4, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      896(BX), Z4, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      960(BX), Z4, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1024(BX), Z4, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1088(BX), Z4, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VMOVDQU64    832(DX), Z9
-	VPMULDQ      Z9, Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPADDD       Z9, Z9, Z9
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPSRLQ       $0x1d, Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPANDQ       1216(BX), Z5, Z5
-	VPMULDQ      576(BX), Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      640(BX), Z5, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      704(BX), Z5, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      768(BX), Z5, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      832(BX), Z5, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      896(BX), Z5, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      960(BX), Z5, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1024(BX), Z5, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1088(BX), Z5, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VMOVDQU64    896(DX), Z9
-	VPMULDQ      Z9, Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPADDD       Z9, Z9, Z9
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPSRLQ       $0x1d, Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPANDQ       1216(BX), Z6, Z6
-	VPMULDQ      576(BX), Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      640(BX), Z6, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      704(BX), Z6, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      768(BX), Z6, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      832(BX), Z6, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      896(BX), Z6, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      960(BX), Z6, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1024(BX), Z6, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1088(BX), Z6, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VMOVDQU64    960(DX), Z9
-	VPMULDQ      Z9, Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPADDD       Z9, Z9, Z9
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPSRLQ       $0x1d, Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPANDQ       1216(BX), Z7, Z7
-	VPMULDQ      576(BX), Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      640(BX), Z7, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      704(BX), Z7, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      768(BX), Z7, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      832(BX), Z7, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      896(BX), Z7, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      960(BX), Z7, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1024(BX), Z7, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1088(BX), Z7, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VMOVDQU64    1024(DX), Z9
-	VPMULDQ      Z9, Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPADDD       Z9, Z9, Z9
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPSRLQ       $0x1d, Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPANDQ       1216(BX), Z8, Z8
-	VPMULDQ      576(BX), Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      640(BX), Z8, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      704(BX), Z8, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      768(BX), Z8, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      832(BX), Z8, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      896(BX), Z8, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      960(BX), Z8, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1024(BX), Z8, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      1088(BX), Z8, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VMOVDQU64    1088(DX), Z9
-	VPMULDQ      Z9, Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULUDQ     1152(BX), Z0, Z9
-	VMOVDQU64    512(CX), Z10
-	VPADDD       Z10, Z10, Z10
-	VPADDD       1088(CX), Z10, Z10
-	VPMULDQ      1408(BX), Z10, Z10
-	VPSUBD       Z10, Z9, Z9
-	VPANDQ       1216(BX), Z9, Z9
-	VPADDD       Z10, Z9, Z9
-	VPMULDQ      (BX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      64(BX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      128(BX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      192(BX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      256(BX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      320(BX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      384(BX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      448(BX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      512(BX), Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VMOVDQU64    (CX), Z9
-	VPADDD       Z9, Z9, Z9
-	VPADDD       576(CX), Z9, Z9
-	VPMULDQ      1472(BX), Z9, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPSRLQ       $0x1d, Z0, Z0
-	VPADDQ       Z0, Z1, Z1
-	VPANDQ       1216(BX), Z1, Z0
-	VMOVDQU64    Z0, 1152(DX)
-	VMOVDQU64    64(CX), Z0
-	VPADDD       Z0, Z0, Z0
-	VPADDD       640(CX), Z0, Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z2, Z2
-	VPSRLQ       $0x1d, Z1, Z0
-	VPADDQ       Z0, Z2, Z2
-	VPANDQ       1216(BX), Z2, Z0
-	VMOVDQU64    Z0, 1216(DX)
-	VMOVDQU64    128(CX), Z0
-	VPADDD       Z0, Z0, Z0
-	VPADDD       704(CX), Z0, Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z3, Z3
-	VPSRLQ       $0x1d, Z2, Z0
-	VPADDQ       Z0, Z3, Z3
-	VPANDQ       1216(BX), Z3, Z0
-	VMOVDQU64    Z0, 1280(DX)
-	VMOVDQU64    192(CX), Z0
-	VPADDD       Z0, Z0, Z0
-	VPADDD       768(CX), Z0, Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z4, Z4
-	VPSRLQ       $0x1d, Z3, Z0
-	VPADDQ       Z0, Z4, Z4
-	VPANDQ       1216(BX), Z4, Z0
-	VMOVDQU64    Z0, 1344(DX)
-	VMOVDQU64    256(CX), Z0
-	VPADDD       Z0, Z0, Z0
-	VPADDD       832(CX), Z0, Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z5, Z5
-	VPSRLQ       $0x1d, Z4, Z0
-	VPADDQ       Z0, Z5, Z5
-	VPANDQ       1216(BX), Z5, Z0
-	VMOVDQU64    Z0, 1408(DX)
-	VMOVDQU64    320(CX), Z0
-	VPADDD       Z0, Z0, Z0
-	VPADDD       896(CX), Z0, Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z6, Z6
-	VPSRLQ       $0x1d, Z5, Z0
-	VPADDQ       Z0, Z6, Z6
-	VPANDQ       1216(BX), Z6, Z0
-	VMOVDQU64    Z0, 1472(DX)
-	VMOVDQU64    384(CX), Z0
-	VPADDD       Z0, Z0, Z0
-	VPADDD       960(CX), Z0, Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z7, Z7
-	VPSRLQ       $0x1d, Z6, Z0
-	VPADDQ       Z0, Z7, Z7
-	VPANDQ       1216(BX), Z7, Z0
-	VMOVDQU64    Z0, 1536(DX)
-	VMOVDQU64    448(CX), Z0
-	VPADDD       Z0, Z0, Z0
-	VPADDD       1024(CX), Z0, Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z8, Z8
-	VPSRLQ       $0x1d, Z7, Z0
-	VPADDQ       Z0, Z8, Z8
-	VPANDQ       1216(BX), Z8, Z0
-	VMOVDQU64    Z0, 1600(DX)
-	VPSRLQ       $0x1d, Z8, Z0
-	VMOVDQU64    512(CX), Z1
-	VPADDD       Z1, Z1, Z1
-	VPADDD       1088(CX), Z1, Z1
-	VPSUBD       Z1, Z0, Z0
-	VMOVDQU64    Z0, 1664(DX)
-	VMOVDQU64    (CX), Z0
-	VPSUBD       1152(DX), Z0, Z0
-	VPMULDQ      576(DX), Z0, Z1
-	VPADDQ       1280(BX), Z1, Z1
-	VPMULDQ      640(DX), Z0, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VPMULDQ      704(DX), Z0, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VPMULDQ      768(DX), Z0, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VPMULDQ      832(DX), Z0, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VPMULDQ      896(DX), Z0, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VPMULDQ      960(DX), Z0, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VPMULDQ      1024(DX), Z0, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VPMULDQ      1088(DX), Z0, Z0
-	VPADDQ       1344(BX), Z0, Z0
-	VPSRLQ       $0x1d, Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPANDQ       1216(BX), Z1, Z1
-	VPMULDQ      576(BX), Z1, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      640(BX), Z1, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      704(BX), Z1, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      768(BX), Z1, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      832(BX), Z1, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      896(BX), Z1, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      960(BX), Z1, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      1024(BX), Z1, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1088(BX), Z1, Z1
-	VPADDQ       1344(BX), Z1, Z1
-	VMOVDQU64    64(CX), Z9
-	VPSUBD       1216(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPSRLQ       $0x1d, Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPANDQ       1216(BX), Z2, Z2
-	VPMULDQ      576(BX), Z2, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      640(BX), Z2, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      704(BX), Z2, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      768(BX), Z2, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      832(BX), Z2, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      896(BX), Z2, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      960(BX), Z2, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      1024(BX), Z2, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1088(BX), Z2, Z2
-	VPADDQ       1344(BX), Z2, Z2
-	VMOVDQU64    128(CX), Z9
-	VPSUBD       1280(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPSRLQ       $0x1d, Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPANDQ       1216(BX), Z3, Z3
-	VPMULDQ      576(BX), Z3, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      640(BX), Z3, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      704(BX), Z3, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      768(BX), Z3, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      832(BX), Z3, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      896(BX), Z3, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      960(BX), Z3, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      1024(BX), Z3, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1088(BX), Z3, Z3
-	VPADDQ       1344(BX), Z3, Z3
-	VMOVDQU64    192(CX), Z9
-	VPSUBD       1344(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPSRLQ       $0x1d, Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPANDQ       1216(BX), Z4, Z4
-	VPMULDQ      576(BX), Z4, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      640(BX), Z4, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      704(BX), Z4, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      768(BX), Z4, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      832(BX), Z4, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      896(BX), Z4, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      960(BX), Z4, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      1024(BX), Z4, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1088(BX), Z4, Z4
-	VPADDQ       1344(BX), Z4, Z4
-	VMOVDQU64    256(CX), Z9
-	VPSUBD       1408(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPSRLQ       $0x1d, Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPANDQ       1216(BX), Z5, Z5
-	VPMULDQ      576(BX), Z5, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      640(BX), Z5, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      704(BX), Z5, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      768(BX), Z5, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      832(BX), Z5, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      896(BX), Z5, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      960(BX), Z5, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      1024(BX), Z5, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1088(BX), Z5, Z5
-	VPADDQ       1344(BX), Z5, Z5
-	VMOVDQU64    320(CX), Z9
-	VPSUBD       1472(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPSRLQ       $0x1d, Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPANDQ       1216(BX), Z6, Z6
-	VPMULDQ      576(BX), Z6, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      640(BX), Z6, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      704(BX), Z6, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      768(BX), Z6, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      832(BX), Z6, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      896(BX), Z6, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      960(BX), Z6, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      1024(BX), Z6, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1088(BX), Z6, Z6
-	VPADDQ       1344(BX), Z6, Z6
-	VMOVDQU64    384(CX), Z9
-	VPSUBD       1536(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPSRLQ       $0x1d, Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPANDQ       1216(BX), Z7, Z7
-	VPMULDQ      576(BX), Z7, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULDQ      640(BX), Z7, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      704(BX), Z7, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      768(BX), Z7, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      832(BX), Z7, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      896(BX), Z7, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      960(BX), Z7, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      1024(BX), Z7, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1088(BX), Z7, Z7
-	VPADDQ       1344(BX), Z7, Z7
-	VMOVDQU64    448(CX), Z9
-	VPSUBD       1600(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z8, Z8
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPSRLQ       $0x1d, Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPANDQ       1216(BX), Z8, Z8
-	VPMULDQ      576(BX), Z8, Z9
-	VPADDQ       Z9, Z0, Z0
-	VPMULDQ      640(BX), Z8, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPMULDQ      704(BX), Z8, Z9
-	VPADDQ       Z9, Z2, Z2
-	VPMULDQ      768(BX), Z8, Z9
-	VPADDQ       Z9, Z3, Z3
-	VPMULDQ      832(BX), Z8, Z9
-	VPADDQ       Z9, Z4, Z4
-	VPMULDQ      896(BX), Z8, Z9
-	VPADDQ       Z9, Z5, Z5
-	VPMULDQ      960(BX), Z8, Z9
-	VPADDQ       Z9, Z6, Z6
-	VPMULDQ      1024(BX), Z8, Z9
-	VPADDQ       Z9, Z7, Z7
-	VPMULDQ      1088(BX), Z8, Z8
-	VPADDQ       1344(BX), Z8, Z8
-	VMOVDQU64    512(CX), Z9
-	VPSUBD       1664(DX), Z9, Z9
-	VPMULDQ      576(DX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      640(DX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      704(DX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      768(DX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      832(DX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      896(DX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      960(DX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      1024(DX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      1088(DX), Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VPMULUDQ     1152(BX), Z0, Z9
-	VMOVSHDUP    512(CX), Z10
-	VPMULDQ      1408(BX), Z10, Z10
-	VPSUBD       Z10, Z9, Z9
-	VPANDQ       1216(BX), Z9, Z9
-	VPADDD       Z10, Z9, Z9
-	VPMULDQ      (BX), Z9, Z10
-	VPADDQ       Z10, Z0, Z0
-	VPMULDQ      64(BX), Z9, Z10
-	VPADDQ       Z10, Z1, Z1
-	VPMULDQ      128(BX), Z9, Z10
-	VPADDQ       Z10, Z2, Z2
-	VPMULDQ      192(BX), Z9, Z10
-	VPADDQ       Z10, Z3, Z3
-	VPMULDQ      256(BX), Z9, Z10
-	VPADDQ       Z10, Z4, Z4
-	VPMULDQ      320(BX), Z9, Z10
-	VPADDQ       Z10, Z5, Z5
-	VPMULDQ      384(BX), Z9, Z10
-	VPADDQ       Z10, Z6, Z6
-	VPMULDQ      448(BX), Z9, Z10
-	VPADDQ       Z10, Z7, Z7
-	VPMULDQ      512(BX), Z9, Z9
-	VPADDQ       Z9, Z8, Z8
-	VMOVSHDUP    (CX), Z9
-	VPMULDQ      1472(BX), Z9, Z9
-	VPADDQ       Z9, Z1, Z1
-	VPSRLQ       $0x1d, Z0, Z0
-	VPADDQ       Z0, Z1, Z1
-	VPANDQ       1216(BX), Z1, Z0
-	VMOVDQU64    Z0, 576(DX)
-	VMOVSHDUP    64(CX), Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z2, Z2
-	VPSRLQ       $0x1d, Z1, Z0
-	VPADDQ       Z0, Z2, Z2
-	VPANDQ       1216(BX), Z2, Z0
-	VMOVDQU64    Z0, 640(DX)
-	VMOVSHDUP    128(CX), Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z3, Z3
-	VPSRLQ       $0x1d, Z2, Z0
-	VPADDQ       Z0, Z3, Z3
-	VPANDQ       1216(BX), Z3, Z0
-	VMOVDQU64    Z0, 704(DX)
-	VMOVSHDUP    192(CX), Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z4, Z4
-	VPSRLQ       $0x1d, Z3, Z0
-	VPADDQ       Z0, Z4, Z4
-	VPANDQ       1216(BX), Z4, Z0
-	VMOVDQU64    Z0, 768(DX)
-	VMOVSHDUP    256(CX), Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z5, Z5
-	VPSRLQ       $0x1d, Z4, Z0
-	VPADDQ       Z0, Z5, Z5
-	VPANDQ       1216(BX), Z5, Z0
-	VMOVDQU64    Z0, 832(DX)
-	VMOVSHDUP    320(CX), Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z6, Z6
-	VPSRLQ       $0x1d, Z5, Z0
-	VPADDQ       Z0, Z6, Z6
-	VPANDQ       1216(BX), Z6, Z0
-	VMOVDQU64    Z0, 896(DX)
-	VMOVSHDUP    384(CX), Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z7, Z7
-	VPSRLQ       $0x1d, Z6, Z0
-	VPADDQ       Z0, Z7, Z7
-	VPANDQ       1216(BX), Z7, Z0
-	VMOVDQU64    Z0, 960(DX)
-	VMOVSHDUP    448(CX), Z0
-	VPMULDQ      1472(BX), Z0, Z0
-	VPADDQ       Z0, Z8, Z8
-	VPSRLQ       $0x1d, Z7, Z0
-	VPADDQ       Z0, Z8, Z8
-	VPANDQ       1216(BX), Z8, Z0
-	VMOVDQU64    Z0, 1024(DX)
-	VPSRLQ       $0x1d, Z8, Z0
-	VMOVSHDUP    512(CX), Z1
-	VPSUBD       Z1, Z0, Z0
-	VMOVDQU64    Z0, 1088(DX)
-	VMOVDQU      576(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1152(DX), Y0, Y0
-	VMOVDQU      640(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1216(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, (AX)
-	VEXTRACTI128 $0x01, Y2, 144(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 72(AX)
-	VEXTRACTI128 $0x01, Y0, 216(AX)
-	VMOVDQU      704(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1280(DX), Y0, Y0
-	VMOVDQU      768(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1344(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, 16(AX)
-	VEXTRACTI128 $0x01, Y2, 160(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 88(AX)
-	VEXTRACTI128 $0x01, Y0, 232(AX)
-	VMOVDQU      832(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1408(DX), Y0, Y0
-	VMOVDQU      896(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1472(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, 32(AX)
-	VEXTRACTI128 $0x01, Y2, 176(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 104(AX)
-	VEXTRACTI128 $0x01, Y0, 248(AX)
-	VMOVDQU      960(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1536(DX), Y0, Y0
-	VMOVDQU      1024(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1600(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, 48(AX)
-	VEXTRACTI128 $0x01, Y2, 192(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 120(AX)
-	VEXTRACTI128 $0x01, Y0, 264(AX)
-	VMOVDQU      1088(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1664(DX), Y0, Y0
-	VPUNPCKLQDQ  Y0, Y1, Y2
-	VMOVDQU      X2, 56(AX)
-	VEXTRACTI128 $0x01, Y2, 200(AX)
-	VPUNPCKHQDQ  Y0, Y1, Y0
-	VMOVDQU      X0, 128(AX)
-	VEXTRACTI128 $0x01, Y0, 272(AX)
-	VMOVDQU      608(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1184(DX), Y0, Y0
-	VMOVDQU      672(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1248(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, 288(AX)
-	VEXTRACTI128 $0x01, Y2, 432(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 360(AX)
-	VEXTRACTI128 $0x01, Y0, 504(AX)
-	VMOVDQU      736(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1312(DX), Y0, Y0
-	VMOVDQU      800(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1376(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, 304(AX)
-	VEXTRACTI128 $0x01, Y2, 448(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 376(AX)
-	VEXTRACTI128 $0x01, Y0, 520(AX)
-	VMOVDQU      864(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1440(DX), Y0, Y0
-	VMOVDQU      928(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1504(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, 320(AX)
-	VEXTRACTI128 $0x01, Y2, 464(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 392(AX)
-	VEXTRACTI128 $0x01, Y0, 536(AX)
-	VMOVDQU      992(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1568(DX), Y0, Y0
-	VMOVDQU      1056(DX), Y1
-	VPSLLQ       $0x20, Y1, Y1
-	VPBLENDD     $0x55, 1632(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, 336(AX)
-	VEXTRACTI128 $0x01, Y2, 480(AX)
-	VPUNPCKHQDQ  Y1, Y0, Y0
-	VMOVDQU      X0, 408(AX)
-	VEXTRACTI128 $0x01, Y0, 552(AX)
-	VMOVDQU      1120(DX), Y0
-	VPSLLQ       $0x20, Y0, Y0
-	VPBLENDD     $0x55, 1696(DX), Y0, Y0
-	VPUNPCKLQDQ  Y0, Y1, Y2
-	VMOVDQU      X2, 344(AX)
-	VEXTRACTI128 $0x01, Y2, 488(AX)
-	VPUNPCKHQDQ  Y0, Y1, Y0
-	VMOVDQU      X0, 416(AX)
-	VEXTRACTI128 $0x01, Y0, 560(AX)
-	SUBQ         $0x000006c0, CX
-	SUBQ         $0x00000240, AX
-	DECQ         SI
-	JNZ          next
-	VZEROUPPER
-	RET
+DATA avx2Constants<>+0(SB)/8, $0x00000000187cfd47
+DATA avx2Constants<>+8(SB)/8, $0x00000000187cfd47
+DATA avx2Constants<>+16(SB)/8, $0x00000000187cfd47
+DATA avx2Constants<>+24(SB)/8, $0x00000000187cfd47
+DATA avx2Constants<>+32(SB)/8, $0x00000000010460b6
+DATA avx2Constants<>+40(SB)/8, $0x00000000010460b6
+DATA avx2Constants<>+48(SB)/8, $0x00000000010460b6
+DATA avx2Constants<>+56(SB)/8, $0x00000000010460b6
+DATA avx2Constants<>+64(SB)/8, $0x000000001c72a34f
+DATA avx2Constants<>+72(SB)/8, $0x000000001c72a34f
+DATA avx2Constants<>+80(SB)/8, $0x000000001c72a34f
+DATA avx2Constants<>+88(SB)/8, $0x000000001c72a34f
+DATA avx2Constants<>+96(SB)/8, $0x0000000002d522d0
+DATA avx2Constants<>+104(SB)/8, $0x0000000002d522d0
+DATA avx2Constants<>+112(SB)/8, $0x0000000002d522d0
+DATA avx2Constants<>+120(SB)/8, $0x0000000002d522d0
+DATA avx2Constants<>+128(SB)/8, $0x000000001585d978
+DATA avx2Constants<>+136(SB)/8, $0x000000001585d978
+DATA avx2Constants<>+144(SB)/8, $0x000000001585d978
+DATA avx2Constants<>+152(SB)/8, $0x000000001585d978
+DATA avx2Constants<>+160(SB)/8, $0x0000000002db40c0
+DATA avx2Constants<>+168(SB)/8, $0x0000000002db40c0
+DATA avx2Constants<>+176(SB)/8, $0x0000000002db40c0
+DATA avx2Constants<>+184(SB)/8, $0x0000000002db40c0
+DATA avx2Constants<>+192(SB)/8, $0x0000000000a6e141
+DATA avx2Constants<>+200(SB)/8, $0x0000000000a6e141
+DATA avx2Constants<>+208(SB)/8, $0x0000000000a6e141
+DATA avx2Constants<>+216(SB)/8, $0x0000000000a6e141
+DATA avx2Constants<>+224(SB)/8, $0x000000000e5c2634
+DATA avx2Constants<>+232(SB)/8, $0x000000000e5c2634
+DATA avx2Constants<>+240(SB)/8, $0x000000000e5c2634
+DATA avx2Constants<>+248(SB)/8, $0x000000000e5c2634
+DATA avx2Constants<>+256(SB)/8, $0x000000000030644e
+DATA avx2Constants<>+264(SB)/8, $0x000000000030644e
+DATA avx2Constants<>+272(SB)/8, $0x000000000030644e
+DATA avx2Constants<>+280(SB)/8, $0x000000000030644e
+DATA avx2Constants<>+288(SB)/8, $0x0000000017789a9f
+DATA avx2Constants<>+296(SB)/8, $0x0000000017789a9f
+DATA avx2Constants<>+304(SB)/8, $0x0000000017789a9f
+DATA avx2Constants<>+312(SB)/8, $0x0000000017789a9f
+DATA avx2Constants<>+320(SB)/8, $0x0000000005ffc3dc
+DATA avx2Constants<>+328(SB)/8, $0x0000000005ffc3dc
+DATA avx2Constants<>+336(SB)/8, $0x0000000005ffc3dc
+DATA avx2Constants<>+344(SB)/8, $0x0000000005ffc3dc
+DATA avx2Constants<>+352(SB)/8, $0x000000000d6bde42
+DATA avx2Constants<>+360(SB)/8, $0x000000000d6bde42
+DATA avx2Constants<>+368(SB)/8, $0x000000000d6bde42
+DATA avx2Constants<>+376(SB)/8, $0x000000000d6bde42
+DATA avx2Constants<>+384(SB)/8, $0x000000001cf152e3
+DATA avx2Constants<>+392(SB)/8, $0x000000001cf152e3
+DATA avx2Constants<>+400(SB)/8, $0x000000001cf152e3
+DATA avx2Constants<>+408(SB)/8, $0x000000001cf152e3
+DATA avx2Constants<>+416(SB)/8, $0x0000000018eb055f
+DATA avx2Constants<>+424(SB)/8, $0x0000000018eb055f
+DATA avx2Constants<>+432(SB)/8, $0x0000000018eb055f
+DATA avx2Constants<>+440(SB)/8, $0x0000000018eb055f
+DATA avx2Constants<>+448(SB)/8, $0x000000000ed815e2
+DATA avx2Constants<>+456(SB)/8, $0x000000000ed815e2
+DATA avx2Constants<>+464(SB)/8, $0x000000000ed815e2
+DATA avx2Constants<>+472(SB)/8, $0x000000000ed815e2
+DATA avx2Constants<>+480(SB)/8, $0x00000000016626d2
+DATA avx2Constants<>+488(SB)/8, $0x00000000016626d2
+DATA avx2Constants<>+496(SB)/8, $0x00000000016626d2
+DATA avx2Constants<>+504(SB)/8, $0x00000000016626d2
+DATA avx2Constants<>+512(SB)/8, $0x000000000b8bab0f
+DATA avx2Constants<>+520(SB)/8, $0x000000000b8bab0f
+DATA avx2Constants<>+528(SB)/8, $0x000000000b8bab0f
+DATA avx2Constants<>+536(SB)/8, $0x000000000b8bab0f
+DATA avx2Constants<>+544(SB)/8, $0x000000000006d7c4
+DATA avx2Constants<>+552(SB)/8, $0x000000000006d7c4
+DATA avx2Constants<>+560(SB)/8, $0x000000000006d7c4
+DATA avx2Constants<>+568(SB)/8, $0x000000000006d7c4
+DATA avx2Constants<>+576(SB)/8, $0x0000000004866389
+DATA avx2Constants<>+584(SB)/8, $0x0000000004866389
+DATA avx2Constants<>+592(SB)/8, $0x0000000004866389
+DATA avx2Constants<>+600(SB)/8, $0x0000000004866389
+DATA avx2Constants<>+608(SB)/8, $0x000000001fffffff
+DATA avx2Constants<>+616(SB)/8, $0x000000001fffffff
+DATA avx2Constants<>+624(SB)/8, $0x000000001fffffff
+DATA avx2Constants<>+632(SB)/8, $0x000000001fffffff
+DATA avx2Constants<>+640(SB)/8, $0x8000000000000000
+DATA avx2Constants<>+648(SB)/8, $0x8000000000000000
+DATA avx2Constants<>+656(SB)/8, $0x8000000000000000
+DATA avx2Constants<>+664(SB)/8, $0x8000000000000000
+DATA avx2Constants<>+672(SB)/8, $0x7ffffffc00000000
+DATA avx2Constants<>+680(SB)/8, $0x7ffffffc00000000
+DATA avx2Constants<>+688(SB)/8, $0x7ffffffc00000000
+DATA avx2Constants<>+696(SB)/8, $0x7ffffffc00000000
+DATA avx2Constants<>+704(SB)/8, $0x00000000000000a9
+DATA avx2Constants<>+712(SB)/8, $0x00000000000000a9
+DATA avx2Constants<>+720(SB)/8, $0x00000000000000a9
+DATA avx2Constants<>+728(SB)/8, $0x00000000000000a9
+DATA avx2Constants<>+736(SB)/8, $0xffffffffffffffff
+DATA avx2Constants<>+744(SB)/8, $0xffffffffffffffff
+DATA avx2Constants<>+752(SB)/8, $0xffffffffffffffff
+DATA avx2Constants<>+760(SB)/8, $0xffffffffffffffff
+DATA avx2Constants<>+768(SB)/8, $0x0000000100000001
+DATA avx2Constants<>+776(SB)/8, $0x0000000100000001
+DATA avx2Constants<>+784(SB)/8, $0x0000000100000001
+DATA avx2Constants<>+792(SB)/8, $0x0000000100000001
+GLOBL avx2Constants<>(SB), RODATA|NOPTR, $800
 
 // func avx2Divisors(kept *uint64, scratch *uint64, inputs *uint64, sums *uint64, pairs *uint32, groups uint64)
 // Requires: AVX, AVX2, CMOV, MMX+
@@ -4869,7 +1751,7 @@ TEXT ·avx2Divisors(SB), NOSPLIT, $0-48
 	MOVQ pairs+32(FP), BX
 	MOVQ groups+40(FP), SI
 	MOVQ scratch+8(FP), DI
-	LEAQ narrowConstants<>+0(SB), R8
+	LEAQ avx2Constants<>+0(SB), R8
 
 next:
 	MOVL           (BX), R9
@@ -4902,7 +1784,7 @@ next:
 	LEAQ           (R13)(R9*8), R13
 	VMOVDQU        (BX), Y0
 	VPSLLQ         $0x3f, Y0, Y0
-	VPOR           1536(R8), Y0, Y0
+	VPOR           768(R8), Y0, Y0
 	VBROADCASTI128 (R10), Y1
 	VINSERTI128    $0x01, (R12), Y1, Y1
 	VBROADCASTI128 (R11), Y2
@@ -4981,7 +1863,7 @@ next:
 	VMOVDQU        (BX), Y0
 	VPSRLQ         $0x20, Y0, Y0
 	VPSLLQ         $0x3f, Y0, Y0
-	VPOR           1536(R8), Y0, Y0
+	VPOR           768(R8), Y0, Y0
 	VBROADCASTI128 (R10), Y10
 	VINSERTI128    $0x01, (R12), Y10, Y10
 	VBROADCASTI128 (R11), Y11
@@ -5040,44 +1922,53 @@ next:
 	VMOVDQU        Y1, 544(AX)
 	VMOVSHDUP      288(AX), Y0
 	VPMULDQ        (DI), Y0, Y1
-	VPADDQ         1280(R8), Y1, Y1
+	VPADDQ         640(R8), Y1, Y1
 	VPMULDQ        32(DI), Y0, Y2
-	VPADDQ         1344(R8), Y2, Y2
+	VPADDQ         672(R8), Y2, Y2
 	VPMULDQ        64(DI), Y0, Y3
-	VPADDQ         1344(R8), Y3, Y3
+	VPADDQ         672(R8), Y3, Y3
 	VPMULDQ        96(DI), Y0, Y4
-	VPADDQ         1344(R8), Y4, Y4
+	VPADDQ         672(R8), Y4, Y4
 	VPMULDQ        128(DI), Y0, Y5
-	VPADDQ         1344(R8), Y5, Y5
+	VPADDQ         672(R8), Y5, Y5
 	VPMULDQ        160(DI), Y0, Y6
-	VPADDQ         1344(R8), Y6, Y6
+	VPADDQ         672(R8), Y6, Y6
 	VPMULDQ        192(DI), Y0, Y7
-	VPADDQ         1344(R8), Y7, Y7
+	VPADDQ         672(R8), Y7, Y7
 	VPMULDQ        224(DI), Y0, Y8
-	VPADDQ         1344(R8), Y8, Y8
+	VPADDQ         672(R8), Y8, Y8
 	VPMULDQ        256(DI), Y0, Y0
-	VPADDQ         1344(R8), Y0, Y0
+	VPADDQ         672(R8), Y0, Y0
 	VPSRLQ         $0x1d, Y1, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPAND          1216(R8), Y1, Y1
-	VPMULDQ        576(R8), Y1, Y9
+	VPAND          608(R8), Y1, Y1
+	VPMULDQ        288(R8), Y1, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        640(R8), Y1, Y9
+	VPMULDQ        320(R8), Y1, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        704(R8), Y1, Y9
+	VPMULDQ        352(R8), Y1, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        768(R8), Y1, Y9
+	VPMULDQ        384(R8), Y1, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        832(R8), Y1, Y9
+	VPMULDQ        416(R8), Y1, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        896(R8), Y1, Y9
+	VPMULDQ        448(R8), Y1, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        960(R8), Y1, Y9
+	VPMULDQ        480(R8), Y1, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        1024(R8), Y1, Y9
+	VPMULDQ        512(R8), Y1, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        1088(R8), Y1, Y1
-	VPADDQ         1344(R8), Y1, Y1
+	VPMULDQ        544(R8), Y1, Y1
+	VPADDQ         672(R8), Y1, Y1
+	MOVL           160(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      320(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y2, Y2
@@ -5099,34 +1990,25 @@ next:
 	VPADDQ         Y9, Y1, Y1
 	VPSRLQ         $0x1d, Y2, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPAND          1216(R8), Y2, Y2
-	VPMULDQ        576(R8), Y2, Y9
+	VPAND          608(R8), Y2, Y2
+	VPMULDQ        288(R8), Y2, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        640(R8), Y2, Y9
+	VPMULDQ        320(R8), Y2, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        704(R8), Y2, Y9
+	VPMULDQ        352(R8), Y2, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        768(R8), Y2, Y9
+	VPMULDQ        384(R8), Y2, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        832(R8), Y2, Y9
+	VPMULDQ        416(R8), Y2, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        896(R8), Y2, Y9
+	VPMULDQ        448(R8), Y2, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        960(R8), Y2, Y9
+	VPMULDQ        480(R8), Y2, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        1024(R8), Y2, Y9
+	VPMULDQ        512(R8), Y2, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        1088(R8), Y2, Y2
-	VPADDQ         1344(R8), Y2, Y2
-	MOVL           128(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y2, Y2
+	VPADDQ         672(R8), Y2, Y2
 	VMOVSHDUP      352(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y3, Y3
@@ -5148,25 +2030,34 @@ next:
 	VPADDQ         Y9, Y2, Y2
 	VPSRLQ         $0x1d, Y3, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPAND          1216(R8), Y3, Y3
-	VPMULDQ        576(R8), Y3, Y9
+	VPAND          608(R8), Y3, Y3
+	VPMULDQ        288(R8), Y3, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        640(R8), Y3, Y9
+	VPMULDQ        320(R8), Y3, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        704(R8), Y3, Y9
+	VPMULDQ        352(R8), Y3, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        768(R8), Y3, Y9
+	VPMULDQ        384(R8), Y3, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        832(R8), Y3, Y9
+	VPMULDQ        416(R8), Y3, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        896(R8), Y3, Y9
+	VPMULDQ        448(R8), Y3, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        960(R8), Y3, Y9
+	VPMULDQ        480(R8), Y3, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        1024(R8), Y3, Y9
+	VPMULDQ        512(R8), Y3, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        1088(R8), Y3, Y3
-	VPADDQ         1344(R8), Y3, Y3
+	VPMULDQ        544(R8), Y3, Y3
+	VPADDQ         672(R8), Y3, Y3
+	MOVL           168(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      384(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y4, Y4
@@ -5188,34 +2079,25 @@ next:
 	VPADDQ         Y9, Y3, Y3
 	VPSRLQ         $0x1d, Y4, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPAND          1216(R8), Y4, Y4
-	VPMULDQ        576(R8), Y4, Y9
+	VPAND          608(R8), Y4, Y4
+	VPMULDQ        288(R8), Y4, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        640(R8), Y4, Y9
+	VPMULDQ        320(R8), Y4, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        704(R8), Y4, Y9
+	VPMULDQ        352(R8), Y4, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        768(R8), Y4, Y9
+	VPMULDQ        384(R8), Y4, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        832(R8), Y4, Y9
+	VPMULDQ        416(R8), Y4, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        896(R8), Y4, Y9
+	VPMULDQ        448(R8), Y4, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        960(R8), Y4, Y9
+	VPMULDQ        480(R8), Y4, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        1024(R8), Y4, Y9
+	VPMULDQ        512(R8), Y4, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        1088(R8), Y4, Y4
-	VPADDQ         1344(R8), Y4, Y4
-	MOVL           136(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y4, Y4
+	VPADDQ         672(R8), Y4, Y4
 	VMOVSHDUP      416(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y5, Y5
@@ -5237,25 +2119,34 @@ next:
 	VPADDQ         Y9, Y4, Y4
 	VPSRLQ         $0x1d, Y5, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPAND          1216(R8), Y5, Y5
-	VPMULDQ        576(R8), Y5, Y9
+	VPAND          608(R8), Y5, Y5
+	VPMULDQ        288(R8), Y5, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        640(R8), Y5, Y9
+	VPMULDQ        320(R8), Y5, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        704(R8), Y5, Y9
+	VPMULDQ        352(R8), Y5, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        768(R8), Y5, Y9
+	VPMULDQ        384(R8), Y5, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        832(R8), Y5, Y9
+	VPMULDQ        416(R8), Y5, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        896(R8), Y5, Y9
+	VPMULDQ        448(R8), Y5, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        960(R8), Y5, Y9
+	VPMULDQ        480(R8), Y5, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        1024(R8), Y5, Y9
+	VPMULDQ        512(R8), Y5, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        1088(R8), Y5, Y5
-	VPADDQ         1344(R8), Y5, Y5
+	VPMULDQ        544(R8), Y5, Y5
+	VPADDQ         672(R8), Y5, Y5
+	MOVL           176(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      448(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y6, Y6
@@ -5277,34 +2168,25 @@ next:
 	VPADDQ         Y9, Y5, Y5
 	VPSRLQ         $0x1d, Y6, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPAND          1216(R8), Y6, Y6
-	VPMULDQ        576(R8), Y6, Y9
+	VPAND          608(R8), Y6, Y6
+	VPMULDQ        288(R8), Y6, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        640(R8), Y6, Y9
+	VPMULDQ        320(R8), Y6, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        704(R8), Y6, Y9
+	VPMULDQ        352(R8), Y6, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        768(R8), Y6, Y9
+	VPMULDQ        384(R8), Y6, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        832(R8), Y6, Y9
+	VPMULDQ        416(R8), Y6, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        896(R8), Y6, Y9
+	VPMULDQ        448(R8), Y6, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        960(R8), Y6, Y9
+	VPMULDQ        480(R8), Y6, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        1024(R8), Y6, Y9
+	VPMULDQ        512(R8), Y6, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        1088(R8), Y6, Y6
-	VPADDQ         1344(R8), Y6, Y6
-	MOVL           144(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y6, Y6
+	VPADDQ         672(R8), Y6, Y6
 	VMOVSHDUP      480(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y7, Y7
@@ -5326,25 +2208,34 @@ next:
 	VPADDQ         Y9, Y6, Y6
 	VPSRLQ         $0x1d, Y7, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPAND          1216(R8), Y7, Y7
-	VPMULDQ        576(R8), Y7, Y9
+	VPAND          608(R8), Y7, Y7
+	VPMULDQ        288(R8), Y7, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        640(R8), Y7, Y9
+	VPMULDQ        320(R8), Y7, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        704(R8), Y7, Y9
+	VPMULDQ        352(R8), Y7, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        768(R8), Y7, Y9
+	VPMULDQ        384(R8), Y7, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        832(R8), Y7, Y9
+	VPMULDQ        416(R8), Y7, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        896(R8), Y7, Y9
+	VPMULDQ        448(R8), Y7, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        960(R8), Y7, Y9
+	VPMULDQ        480(R8), Y7, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        1024(R8), Y7, Y9
+	VPMULDQ        512(R8), Y7, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        1088(R8), Y7, Y7
-	VPADDQ         1344(R8), Y7, Y7
+	VPMULDQ        544(R8), Y7, Y7
+	VPADDQ         672(R8), Y7, Y7
+	MOVL           184(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      512(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y8, Y8
@@ -5366,34 +2257,25 @@ next:
 	VPADDQ         Y9, Y7, Y7
 	VPSRLQ         $0x1d, Y8, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPAND          1216(R8), Y8, Y8
-	VPMULDQ        576(R8), Y8, Y9
+	VPAND          608(R8), Y8, Y8
+	VPMULDQ        288(R8), Y8, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        640(R8), Y8, Y9
+	VPMULDQ        320(R8), Y8, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        704(R8), Y8, Y9
+	VPMULDQ        352(R8), Y8, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        768(R8), Y8, Y9
+	VPMULDQ        384(R8), Y8, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        832(R8), Y8, Y9
+	VPMULDQ        416(R8), Y8, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        896(R8), Y8, Y9
+	VPMULDQ        448(R8), Y8, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        960(R8), Y8, Y9
+	VPMULDQ        480(R8), Y8, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        1024(R8), Y8, Y9
+	VPMULDQ        512(R8), Y8, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        1088(R8), Y8, Y8
-	VPADDQ         1344(R8), Y8, Y8
-	MOVL           152(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y8, Y8
+	VPADDQ         672(R8), Y8, Y8
 	VMOVSHDUP      544(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y0, Y0
@@ -5413,100 +2295,109 @@ next:
 	VPADDQ         Y10, Y7, Y7
 	VPMULDQ        256(DI), Y9, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULUDQ       1152(R8), Y0, Y9
-	VPAND          1216(R8), Y9, Y9
+	VPMULUDQ       576(R8), Y0, Y9
+	VPAND          608(R8), Y9, Y9
 	VPMULDQ        (R8), Y9, Y10
 	VPADDQ         Y10, Y0, Y0
-	VPMULDQ        64(R8), Y9, Y10
+	VPMULDQ        32(R8), Y9, Y10
 	VPADDQ         Y10, Y1, Y1
-	VPMULDQ        128(R8), Y9, Y10
+	VPMULDQ        64(R8), Y9, Y10
 	VPADDQ         Y10, Y2, Y2
-	VPMULDQ        192(R8), Y9, Y10
+	VPMULDQ        96(R8), Y9, Y10
 	VPADDQ         Y10, Y3, Y3
-	VPMULDQ        256(R8), Y9, Y10
+	VPMULDQ        128(R8), Y9, Y10
 	VPADDQ         Y10, Y4, Y4
-	VPMULDQ        320(R8), Y9, Y10
+	VPMULDQ        160(R8), Y9, Y10
 	VPADDQ         Y10, Y5, Y5
-	VPMULDQ        384(R8), Y9, Y10
+	VPMULDQ        192(R8), Y9, Y10
 	VPADDQ         Y10, Y6, Y6
-	VPMULDQ        448(R8), Y9, Y10
+	VPMULDQ        224(R8), Y9, Y10
 	VPADDQ         Y10, Y7, Y7
-	VPMULDQ        512(R8), Y9, Y9
+	VPMULDQ        256(R8), Y9, Y9
 	VPADDQ         Y9, Y8, Y8
 	VPSRLQ         $0x1d, Y0, Y0
 	VPADDQ         Y0, Y1, Y1
-	VPAND          1216(R8), Y1, Y0
+	VPAND          608(R8), Y1, Y0
 	VMOVDQU        Y0, 576(AX)
 	VPSRLQ         $0x1d, Y1, Y0
 	VPADDQ         Y0, Y2, Y2
-	VPAND          1216(R8), Y2, Y0
+	VPAND          608(R8), Y2, Y0
 	VMOVDQU        Y0, 608(AX)
 	VPSRLQ         $0x1d, Y2, Y0
 	VPADDQ         Y0, Y3, Y3
-	VPAND          1216(R8), Y3, Y0
+	VPAND          608(R8), Y3, Y0
 	VMOVDQU        Y0, 640(AX)
 	VPSRLQ         $0x1d, Y3, Y0
 	VPADDQ         Y0, Y4, Y4
-	VPAND          1216(R8), Y4, Y0
+	VPAND          608(R8), Y4, Y0
 	VMOVDQU        Y0, 672(AX)
 	VPSRLQ         $0x1d, Y4, Y0
 	VPADDQ         Y0, Y5, Y5
-	VPAND          1216(R8), Y5, Y0
+	VPAND          608(R8), Y5, Y0
 	VMOVDQU        Y0, 704(AX)
 	VPSRLQ         $0x1d, Y5, Y0
 	VPADDQ         Y0, Y6, Y6
-	VPAND          1216(R8), Y6, Y0
+	VPAND          608(R8), Y6, Y0
 	VMOVDQU        Y0, 736(AX)
 	VPSRLQ         $0x1d, Y6, Y0
 	VPADDQ         Y0, Y7, Y7
-	VPAND          1216(R8), Y7, Y0
+	VPAND          608(R8), Y7, Y0
 	VMOVDQU        Y0, 768(AX)
 	VPSRLQ         $0x1d, Y7, Y0
 	VPADDQ         Y0, Y8, Y8
-	VPAND          1216(R8), Y8, Y0
+	VPAND          608(R8), Y8, Y0
 	VMOVDQU        Y0, 800(AX)
 	VPSRLQ         $0x1d, Y8, Y0
 	VMOVDQU        Y0, 832(AX)
 	VMOVDQU        (DI), Y0
 	VPMULDQ        288(AX), Y0, Y1
-	VPADDQ         1280(R8), Y1, Y1
+	VPADDQ         640(R8), Y1, Y1
 	VPMULDQ        320(AX), Y0, Y2
-	VPADDQ         1344(R8), Y2, Y2
+	VPADDQ         672(R8), Y2, Y2
 	VPMULDQ        352(AX), Y0, Y3
-	VPADDQ         1344(R8), Y3, Y3
+	VPADDQ         672(R8), Y3, Y3
 	VPMULDQ        384(AX), Y0, Y4
-	VPADDQ         1344(R8), Y4, Y4
+	VPADDQ         672(R8), Y4, Y4
 	VPMULDQ        416(AX), Y0, Y5
-	VPADDQ         1344(R8), Y5, Y5
+	VPADDQ         672(R8), Y5, Y5
 	VPMULDQ        448(AX), Y0, Y6
-	VPADDQ         1344(R8), Y6, Y6
+	VPADDQ         672(R8), Y6, Y6
 	VPMULDQ        480(AX), Y0, Y7
-	VPADDQ         1344(R8), Y7, Y7
+	VPADDQ         672(R8), Y7, Y7
 	VPMULDQ        512(AX), Y0, Y8
-	VPADDQ         1344(R8), Y8, Y8
+	VPADDQ         672(R8), Y8, Y8
 	VPMULDQ        544(AX), Y0, Y0
-	VPADDQ         1344(R8), Y0, Y0
+	VPADDQ         672(R8), Y0, Y0
 	VPSRLQ         $0x1d, Y1, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPAND          1216(R8), Y1, Y1
-	VPMULDQ        576(R8), Y1, Y9
+	VPAND          608(R8), Y1, Y1
+	VPMULDQ        288(R8), Y1, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        640(R8), Y1, Y9
+	VPMULDQ        320(R8), Y1, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        704(R8), Y1, Y9
+	VPMULDQ        352(R8), Y1, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        768(R8), Y1, Y9
+	VPMULDQ        384(R8), Y1, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        832(R8), Y1, Y9
+	VPMULDQ        416(R8), Y1, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        896(R8), Y1, Y9
+	VPMULDQ        448(R8), Y1, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        960(R8), Y1, Y9
+	VPMULDQ        480(R8), Y1, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        1024(R8), Y1, Y9
+	VPMULDQ        512(R8), Y1, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        1088(R8), Y1, Y1
-	VPADDQ         1344(R8), Y1, Y1
+	VPMULDQ        544(R8), Y1, Y1
+	VPADDQ         672(R8), Y1, Y1
+	MOVL           164(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        32(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y2, Y2
@@ -5528,34 +2419,25 @@ next:
 	VPADDQ         Y9, Y1, Y1
 	VPSRLQ         $0x1d, Y2, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPAND          1216(R8), Y2, Y2
-	VPMULDQ        576(R8), Y2, Y9
+	VPAND          608(R8), Y2, Y2
+	VPMULDQ        288(R8), Y2, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        640(R8), Y2, Y9
+	VPMULDQ        320(R8), Y2, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        704(R8), Y2, Y9
+	VPMULDQ        352(R8), Y2, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        768(R8), Y2, Y9
+	VPMULDQ        384(R8), Y2, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        832(R8), Y2, Y9
+	VPMULDQ        416(R8), Y2, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        896(R8), Y2, Y9
+	VPMULDQ        448(R8), Y2, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        960(R8), Y2, Y9
+	VPMULDQ        480(R8), Y2, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        1024(R8), Y2, Y9
+	VPMULDQ        512(R8), Y2, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        1088(R8), Y2, Y2
-	VPADDQ         1344(R8), Y2, Y2
-	MOVL           132(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y2, Y2
+	VPADDQ         672(R8), Y2, Y2
 	VMOVDQU        64(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y3, Y3
@@ -5577,25 +2459,34 @@ next:
 	VPADDQ         Y9, Y2, Y2
 	VPSRLQ         $0x1d, Y3, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPAND          1216(R8), Y3, Y3
-	VPMULDQ        576(R8), Y3, Y9
+	VPAND          608(R8), Y3, Y3
+	VPMULDQ        288(R8), Y3, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        640(R8), Y3, Y9
+	VPMULDQ        320(R8), Y3, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        704(R8), Y3, Y9
+	VPMULDQ        352(R8), Y3, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        768(R8), Y3, Y9
+	VPMULDQ        384(R8), Y3, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        832(R8), Y3, Y9
+	VPMULDQ        416(R8), Y3, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        896(R8), Y3, Y9
+	VPMULDQ        448(R8), Y3, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        960(R8), Y3, Y9
+	VPMULDQ        480(R8), Y3, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        1024(R8), Y3, Y9
+	VPMULDQ        512(R8), Y3, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        1088(R8), Y3, Y3
-	VPADDQ         1344(R8), Y3, Y3
+	VPMULDQ        544(R8), Y3, Y3
+	VPADDQ         672(R8), Y3, Y3
+	MOVL           172(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        96(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y4, Y4
@@ -5617,34 +2508,25 @@ next:
 	VPADDQ         Y9, Y3, Y3
 	VPSRLQ         $0x1d, Y4, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPAND          1216(R8), Y4, Y4
-	VPMULDQ        576(R8), Y4, Y9
+	VPAND          608(R8), Y4, Y4
+	VPMULDQ        288(R8), Y4, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        640(R8), Y4, Y9
+	VPMULDQ        320(R8), Y4, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        704(R8), Y4, Y9
+	VPMULDQ        352(R8), Y4, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        768(R8), Y4, Y9
+	VPMULDQ        384(R8), Y4, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        832(R8), Y4, Y9
+	VPMULDQ        416(R8), Y4, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        896(R8), Y4, Y9
+	VPMULDQ        448(R8), Y4, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        960(R8), Y4, Y9
+	VPMULDQ        480(R8), Y4, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        1024(R8), Y4, Y9
+	VPMULDQ        512(R8), Y4, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        1088(R8), Y4, Y4
-	VPADDQ         1344(R8), Y4, Y4
-	MOVL           140(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y4, Y4
+	VPADDQ         672(R8), Y4, Y4
 	VMOVDQU        128(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y5, Y5
@@ -5666,25 +2548,34 @@ next:
 	VPADDQ         Y9, Y4, Y4
 	VPSRLQ         $0x1d, Y5, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPAND          1216(R8), Y5, Y5
-	VPMULDQ        576(R8), Y5, Y9
+	VPAND          608(R8), Y5, Y5
+	VPMULDQ        288(R8), Y5, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        640(R8), Y5, Y9
+	VPMULDQ        320(R8), Y5, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        704(R8), Y5, Y9
+	VPMULDQ        352(R8), Y5, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        768(R8), Y5, Y9
+	VPMULDQ        384(R8), Y5, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        832(R8), Y5, Y9
+	VPMULDQ        416(R8), Y5, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        896(R8), Y5, Y9
+	VPMULDQ        448(R8), Y5, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        960(R8), Y5, Y9
+	VPMULDQ        480(R8), Y5, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        1024(R8), Y5, Y9
+	VPMULDQ        512(R8), Y5, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        1088(R8), Y5, Y5
-	VPADDQ         1344(R8), Y5, Y5
+	VPMULDQ        544(R8), Y5, Y5
+	VPADDQ         672(R8), Y5, Y5
+	MOVL           180(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        160(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y6, Y6
@@ -5706,34 +2597,25 @@ next:
 	VPADDQ         Y9, Y5, Y5
 	VPSRLQ         $0x1d, Y6, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPAND          1216(R8), Y6, Y6
-	VPMULDQ        576(R8), Y6, Y9
+	VPAND          608(R8), Y6, Y6
+	VPMULDQ        288(R8), Y6, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        640(R8), Y6, Y9
+	VPMULDQ        320(R8), Y6, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        704(R8), Y6, Y9
+	VPMULDQ        352(R8), Y6, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        768(R8), Y6, Y9
+	VPMULDQ        384(R8), Y6, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        832(R8), Y6, Y9
+	VPMULDQ        416(R8), Y6, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        896(R8), Y6, Y9
+	VPMULDQ        448(R8), Y6, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        960(R8), Y6, Y9
+	VPMULDQ        480(R8), Y6, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        1024(R8), Y6, Y9
+	VPMULDQ        512(R8), Y6, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        1088(R8), Y6, Y6
-	VPADDQ         1344(R8), Y6, Y6
-	MOVL           148(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y6, Y6
+	VPADDQ         672(R8), Y6, Y6
 	VMOVDQU        192(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y7, Y7
@@ -5755,25 +2637,34 @@ next:
 	VPADDQ         Y9, Y6, Y6
 	VPSRLQ         $0x1d, Y7, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPAND          1216(R8), Y7, Y7
-	VPMULDQ        576(R8), Y7, Y9
+	VPAND          608(R8), Y7, Y7
+	VPMULDQ        288(R8), Y7, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULDQ        640(R8), Y7, Y9
+	VPMULDQ        320(R8), Y7, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        704(R8), Y7, Y9
+	VPMULDQ        352(R8), Y7, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        768(R8), Y7, Y9
+	VPMULDQ        384(R8), Y7, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        832(R8), Y7, Y9
+	VPMULDQ        416(R8), Y7, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        896(R8), Y7, Y9
+	VPMULDQ        448(R8), Y7, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        960(R8), Y7, Y9
+	VPMULDQ        480(R8), Y7, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        1024(R8), Y7, Y9
+	VPMULDQ        512(R8), Y7, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        1088(R8), Y7, Y7
-	VPADDQ         1344(R8), Y7, Y7
+	VPMULDQ        544(R8), Y7, Y7
+	VPADDQ         672(R8), Y7, Y7
+	MOVL           188(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        224(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y8, Y8
@@ -5795,34 +2686,25 @@ next:
 	VPADDQ         Y9, Y7, Y7
 	VPSRLQ         $0x1d, Y8, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPAND          1216(R8), Y8, Y8
-	VPMULDQ        576(R8), Y8, Y9
+	VPAND          608(R8), Y8, Y8
+	VPMULDQ        288(R8), Y8, Y9
 	VPADDQ         Y9, Y0, Y0
-	VPMULDQ        640(R8), Y8, Y9
+	VPMULDQ        320(R8), Y8, Y9
 	VPADDQ         Y9, Y1, Y1
-	VPMULDQ        704(R8), Y8, Y9
+	VPMULDQ        352(R8), Y8, Y9
 	VPADDQ         Y9, Y2, Y2
-	VPMULDQ        768(R8), Y8, Y9
+	VPMULDQ        384(R8), Y8, Y9
 	VPADDQ         Y9, Y3, Y3
-	VPMULDQ        832(R8), Y8, Y9
+	VPMULDQ        416(R8), Y8, Y9
 	VPADDQ         Y9, Y4, Y4
-	VPMULDQ        896(R8), Y8, Y9
+	VPMULDQ        448(R8), Y8, Y9
 	VPADDQ         Y9, Y5, Y5
-	VPMULDQ        960(R8), Y8, Y9
+	VPMULDQ        480(R8), Y8, Y9
 	VPADDQ         Y9, Y6, Y6
-	VPMULDQ        1024(R8), Y8, Y9
+	VPMULDQ        512(R8), Y8, Y9
 	VPADDQ         Y9, Y7, Y7
-	VPMULDQ        1088(R8), Y8, Y8
-	VPADDQ         1344(R8), Y8, Y8
-	MOVL           156(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
+	VPMULDQ        544(R8), Y8, Y8
+	VPADDQ         672(R8), Y8, Y8
 	VMOVDQU        256(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y0, Y0
@@ -5842,57 +2724,57 @@ next:
 	VPADDQ         Y10, Y7, Y7
 	VPMULDQ        544(AX), Y9, Y9
 	VPADDQ         Y9, Y8, Y8
-	VPMULUDQ       1152(R8), Y0, Y9
-	VPAND          1216(R8), Y9, Y9
+	VPMULUDQ       576(R8), Y0, Y9
+	VPAND          608(R8), Y9, Y9
 	VPMULDQ        (R8), Y9, Y10
 	VPADDQ         Y10, Y0, Y0
-	VPMULDQ        64(R8), Y9, Y10
+	VPMULDQ        32(R8), Y9, Y10
 	VPADDQ         Y10, Y1, Y1
-	VPMULDQ        128(R8), Y9, Y10
+	VPMULDQ        64(R8), Y9, Y10
 	VPADDQ         Y10, Y2, Y2
-	VPMULDQ        192(R8), Y9, Y10
+	VPMULDQ        96(R8), Y9, Y10
 	VPADDQ         Y10, Y3, Y3
-	VPMULDQ        256(R8), Y9, Y10
+	VPMULDQ        128(R8), Y9, Y10
 	VPADDQ         Y10, Y4, Y4
-	VPMULDQ        320(R8), Y9, Y10
+	VPMULDQ        160(R8), Y9, Y10
 	VPADDQ         Y10, Y5, Y5
-	VPMULDQ        384(R8), Y9, Y10
+	VPMULDQ        192(R8), Y9, Y10
 	VPADDQ         Y10, Y6, Y6
-	VPMULDQ        448(R8), Y9, Y10
+	VPMULDQ        224(R8), Y9, Y10
 	VPADDQ         Y10, Y7, Y7
-	VPMULDQ        512(R8), Y9, Y9
+	VPMULDQ        256(R8), Y9, Y9
 	VPADDQ         Y9, Y8, Y8
 	VPSRLQ         $0x1d, Y0, Y0
 	VPADDQ         Y0, Y1, Y1
-	VPAND          1216(R8), Y1, Y0
+	VPAND          608(R8), Y1, Y0
 	VMOVDQU        Y0, (DI)
 	VPSRLQ         $0x1d, Y1, Y0
 	VPADDQ         Y0, Y2, Y2
-	VPAND          1216(R8), Y2, Y0
+	VPAND          608(R8), Y2, Y0
 	VMOVDQU        Y0, 32(DI)
 	VPSRLQ         $0x1d, Y2, Y0
 	VPADDQ         Y0, Y3, Y3
-	VPAND          1216(R8), Y3, Y0
+	VPAND          608(R8), Y3, Y0
 	VMOVDQU        Y0, 64(DI)
 	VPSRLQ         $0x1d, Y3, Y0
 	VPADDQ         Y0, Y4, Y4
-	VPAND          1216(R8), Y4, Y0
+	VPAND          608(R8), Y4, Y0
 	VMOVDQU        Y0, 96(DI)
 	VPSRLQ         $0x1d, Y4, Y0
 	VPADDQ         Y0, Y5, Y5
-	VPAND          1216(R8), Y5, Y0
+	VPAND          608(R8), Y5, Y0
 	VMOVDQU        Y0, 128(DI)
 	VPSRLQ         $0x1d, Y5, Y0
 	VPADDQ         Y0, Y6, Y6
-	VPAND          1216(R8), Y6, Y0
+	VPAND          608(R8), Y6, Y0
 	VMOVDQU        Y0, 160(DI)
 	VPSRLQ         $0x1d, Y6, Y0
 	VPADDQ         Y0, Y7, Y7
-	VPAND          1216(R8), Y7, Y0
+	VPAND          608(R8), Y7, Y0
 	VMOVDQU        Y0, 192(DI)
 	VPSRLQ         $0x1d, Y7, Y0
 	VPADDQ         Y0, Y8, Y8
-	VPAND          1216(R8), Y8, Y0
+	VPAND          608(R8), Y8, Y0
 	VMOVDQU        Y0, 224(DI)
 	VPSRLQ         $0x1d, Y8, Y0
 	VMOVDQU        Y0, 256(DI)
@@ -5909,50 +2791,50 @@ TEXT ·avx2Sums(SB), NOSPLIT, $0-32
 	MOVQ out+0(FP), AX
 	MOVQ kept+8(FP), CX
 	MOVQ scratch+16(FP), DX
-	LEAQ narrowConstants<>+0(SB), BX
+	LEAQ avx2Constants<>+0(SB), BX
 	MOVQ groups+24(FP), SI
 
 next:
 	VMOVDQU      (DX), Y0
 	VPMULDQ      576(CX), Y0, Y1
-	VPADDQ       1280(BX), Y1, Y1
+	VPADDQ       640(BX), Y1, Y1
 	VPMULDQ      608(CX), Y0, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VPMULDQ      640(CX), Y0, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VPMULDQ      672(CX), Y0, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VPMULDQ      704(CX), Y0, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VPMULDQ      736(CX), Y0, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VPMULDQ      768(CX), Y0, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VPMULDQ      800(CX), Y0, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VPMULDQ      832(CX), Y0, Y0
-	VPADDQ       1344(BX), Y0, Y0
+	VPADDQ       672(BX), Y0, Y0
 	VPSRLQ       $0x1d, Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPAND        1216(BX), Y1, Y1
-	VPMULDQ      576(BX), Y1, Y9
+	VPAND        608(BX), Y1, Y1
+	VPMULDQ      288(BX), Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      640(BX), Y1, Y9
+	VPMULDQ      320(BX), Y1, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      704(BX), Y1, Y9
+	VPMULDQ      352(BX), Y1, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      768(BX), Y1, Y9
+	VPMULDQ      384(BX), Y1, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      832(BX), Y1, Y9
+	VPMULDQ      416(BX), Y1, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      896(BX), Y1, Y9
+	VPMULDQ      448(BX), Y1, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      960(BX), Y1, Y9
+	VPMULDQ      480(BX), Y1, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      1024(BX), Y1, Y9
+	VPMULDQ      512(BX), Y1, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1088(BX), Y1, Y1
-	VPADDQ       1344(BX), Y1, Y1
+	VPMULDQ      544(BX), Y1, Y1
+	VPADDQ       672(BX), Y1, Y1
 	VMOVDQU      32(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y2, Y2
@@ -5974,25 +2856,25 @@ next:
 	VPADDQ       Y9, Y1, Y1
 	VPSRLQ       $0x1d, Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPAND        1216(BX), Y2, Y2
-	VPMULDQ      576(BX), Y2, Y9
+	VPAND        608(BX), Y2, Y2
+	VPMULDQ      288(BX), Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      640(BX), Y2, Y9
+	VPMULDQ      320(BX), Y2, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      704(BX), Y2, Y9
+	VPMULDQ      352(BX), Y2, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      768(BX), Y2, Y9
+	VPMULDQ      384(BX), Y2, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      832(BX), Y2, Y9
+	VPMULDQ      416(BX), Y2, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      896(BX), Y2, Y9
+	VPMULDQ      448(BX), Y2, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      960(BX), Y2, Y9
+	VPMULDQ      480(BX), Y2, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1024(BX), Y2, Y9
+	VPMULDQ      512(BX), Y2, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1088(BX), Y2, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPMULDQ      544(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VMOVDQU      64(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y3, Y3
@@ -6014,25 +2896,25 @@ next:
 	VPADDQ       Y9, Y2, Y2
 	VPSRLQ       $0x1d, Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPAND        1216(BX), Y3, Y3
-	VPMULDQ      576(BX), Y3, Y9
+	VPAND        608(BX), Y3, Y3
+	VPMULDQ      288(BX), Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      640(BX), Y3, Y9
+	VPMULDQ      320(BX), Y3, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      704(BX), Y3, Y9
+	VPMULDQ      352(BX), Y3, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      768(BX), Y3, Y9
+	VPMULDQ      384(BX), Y3, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      832(BX), Y3, Y9
+	VPMULDQ      416(BX), Y3, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      896(BX), Y3, Y9
+	VPMULDQ      448(BX), Y3, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      960(BX), Y3, Y9
+	VPMULDQ      480(BX), Y3, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1024(BX), Y3, Y9
+	VPMULDQ      512(BX), Y3, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1088(BX), Y3, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPMULDQ      544(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VMOVDQU      96(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y4, Y4
@@ -6054,25 +2936,25 @@ next:
 	VPADDQ       Y9, Y3, Y3
 	VPSRLQ       $0x1d, Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPAND        1216(BX), Y4, Y4
-	VPMULDQ      576(BX), Y4, Y9
+	VPAND        608(BX), Y4, Y4
+	VPMULDQ      288(BX), Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      640(BX), Y4, Y9
+	VPMULDQ      320(BX), Y4, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      704(BX), Y4, Y9
+	VPMULDQ      352(BX), Y4, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      768(BX), Y4, Y9
+	VPMULDQ      384(BX), Y4, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      832(BX), Y4, Y9
+	VPMULDQ      416(BX), Y4, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      896(BX), Y4, Y9
+	VPMULDQ      448(BX), Y4, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      960(BX), Y4, Y9
+	VPMULDQ      480(BX), Y4, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1024(BX), Y4, Y9
+	VPMULDQ      512(BX), Y4, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1088(BX), Y4, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPMULDQ      544(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VMOVDQU      128(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y5, Y5
@@ -6094,25 +2976,25 @@ next:
 	VPADDQ       Y9, Y4, Y4
 	VPSRLQ       $0x1d, Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPAND        1216(BX), Y5, Y5
-	VPMULDQ      576(BX), Y5, Y9
+	VPAND        608(BX), Y5, Y5
+	VPMULDQ      288(BX), Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      640(BX), Y5, Y9
+	VPMULDQ      320(BX), Y5, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      704(BX), Y5, Y9
+	VPMULDQ      352(BX), Y5, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      768(BX), Y5, Y9
+	VPMULDQ      384(BX), Y5, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      832(BX), Y5, Y9
+	VPMULDQ      416(BX), Y5, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      896(BX), Y5, Y9
+	VPMULDQ      448(BX), Y5, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      960(BX), Y5, Y9
+	VPMULDQ      480(BX), Y5, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1024(BX), Y5, Y9
+	VPMULDQ      512(BX), Y5, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1088(BX), Y5, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPMULDQ      544(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VMOVDQU      160(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y6, Y6
@@ -6134,25 +3016,25 @@ next:
 	VPADDQ       Y9, Y5, Y5
 	VPSRLQ       $0x1d, Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPAND        1216(BX), Y6, Y6
-	VPMULDQ      576(BX), Y6, Y9
+	VPAND        608(BX), Y6, Y6
+	VPMULDQ      288(BX), Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      640(BX), Y6, Y9
+	VPMULDQ      320(BX), Y6, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      704(BX), Y6, Y9
+	VPMULDQ      352(BX), Y6, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      768(BX), Y6, Y9
+	VPMULDQ      384(BX), Y6, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      832(BX), Y6, Y9
+	VPMULDQ      416(BX), Y6, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      896(BX), Y6, Y9
+	VPMULDQ      448(BX), Y6, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      960(BX), Y6, Y9
+	VPMULDQ      480(BX), Y6, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1024(BX), Y6, Y9
+	VPMULDQ      512(BX), Y6, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1088(BX), Y6, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPMULDQ      544(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VMOVDQU      192(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y7, Y7
@@ -6174,25 +3056,25 @@ next:
 	VPADDQ       Y9, Y6, Y6
 	VPSRLQ       $0x1d, Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPAND        1216(BX), Y7, Y7
-	VPMULDQ      576(BX), Y7, Y9
+	VPAND        608(BX), Y7, Y7
+	VPMULDQ      288(BX), Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      640(BX), Y7, Y9
+	VPMULDQ      320(BX), Y7, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      704(BX), Y7, Y9
+	VPMULDQ      352(BX), Y7, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      768(BX), Y7, Y9
+	VPMULDQ      384(BX), Y7, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      832(BX), Y7, Y9
+	VPMULDQ      416(BX), Y7, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      896(BX), Y7, Y9
+	VPMULDQ      448(BX), Y7, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      960(BX), Y7, Y9
+	VPMULDQ      480(BX), Y7, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1024(BX), Y7, Y9
+	VPMULDQ      512(BX), Y7, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1088(BX), Y7, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPMULDQ      544(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VMOVDQU      224(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y8, Y8
@@ -6214,25 +3096,25 @@ next:
 	VPADDQ       Y9, Y7, Y7
 	VPSRLQ       $0x1d, Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPAND        1216(BX), Y8, Y8
-	VPMULDQ      576(BX), Y8, Y9
+	VPAND        608(BX), Y8, Y8
+	VPMULDQ      288(BX), Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      640(BX), Y8, Y9
+	VPMULDQ      320(BX), Y8, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      704(BX), Y8, Y9
+	VPMULDQ      352(BX), Y8, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      768(BX), Y8, Y9
+	VPMULDQ      384(BX), Y8, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      832(BX), Y8, Y9
+	VPMULDQ      416(BX), Y8, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      896(BX), Y8, Y9
+	VPMULDQ      448(BX), Y8, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      960(BX), Y8, Y9
+	VPMULDQ      480(BX), Y8, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1024(BX), Y8, Y9
+	VPMULDQ      512(BX), Y8, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      1088(BX), Y8, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPMULDQ      544(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VMOVDQU      256(DX), Y9
 	VPMULDQ      576(CX), Y9, Y10
 	VPADDQ       Y10, Y0, Y0
@@ -6252,105 +3134,105 @@ next:
 	VPADDQ       Y10, Y7, Y7
 	VPMULDQ      832(CX), Y9, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULUDQ     1152(BX), Y0, Y9
-	VPAND        1216(BX), Y9, Y9
+	VPMULUDQ     576(BX), Y0, Y9
+	VPAND        608(BX), Y9, Y9
 	VPMULDQ      (BX), Y9, Y10
 	VPADDQ       Y10, Y0, Y0
-	VPMULDQ      64(BX), Y9, Y10
+	VPMULDQ      32(BX), Y9, Y10
 	VPADDQ       Y10, Y1, Y1
-	VPMULDQ      128(BX), Y9, Y10
+	VPMULDQ      64(BX), Y9, Y10
 	VPADDQ       Y10, Y2, Y2
-	VPMULDQ      192(BX), Y9, Y10
+	VPMULDQ      96(BX), Y9, Y10
 	VPADDQ       Y10, Y3, Y3
-	VPMULDQ      256(BX), Y9, Y10
+	VPMULDQ      128(BX), Y9, Y10
 	VPADDQ       Y10, Y4, Y4
-	VPMULDQ      320(BX), Y9, Y10
+	VPMULDQ      160(BX), Y9, Y10
 	VPADDQ       Y10, Y5, Y5
-	VPMULDQ      384(BX), Y9, Y10
+	VPMULDQ      192(BX), Y9, Y10
 	VPADDQ       Y10, Y6, Y6
-	VPMULDQ      448(BX), Y9, Y10
+	VPMULDQ      224(BX), Y9, Y10
 	VPADDQ       Y10, Y7, Y7
-	VPMULDQ      512(BX), Y9, Y9
+	VPMULDQ      256(BX), Y9, Y9
 	VPADDQ       Y9, Y8, Y8
 	VPSRLQ       $0x1d, Y0, Y0
 	VPADDQ       Y0, Y1, Y1
-	VPAND        1216(BX), Y1, Y0
+	VPAND        608(BX), Y1, Y0
 	VMOVDQU      Y0, 288(DX)
 	VPSRLQ       $0x1d, Y1, Y0
 	VPADDQ       Y0, Y2, Y2
-	VPAND        1216(BX), Y2, Y0
+	VPAND        608(BX), Y2, Y0
 	VMOVDQU      Y0, 320(DX)
 	VPSRLQ       $0x1d, Y2, Y0
 	VPADDQ       Y0, Y3, Y3
-	VPAND        1216(BX), Y3, Y0
+	VPAND        608(BX), Y3, Y0
 	VMOVDQU      Y0, 352(DX)
 	VPSRLQ       $0x1d, Y3, Y0
 	VPADDQ       Y0, Y4, Y4
-	VPAND        1216(BX), Y4, Y0
+	VPAND        608(BX), Y4, Y0
 	VMOVDQU      Y0, 384(DX)
 	VPSRLQ       $0x1d, Y4, Y0
 	VPADDQ       Y0, Y5, Y5
-	VPAND        1216(BX), Y5, Y0
+	VPAND        608(BX), Y5, Y0
 	VMOVDQU      Y0, 416(DX)
 	VPSRLQ       $0x1d, Y5, Y0
 	VPADDQ       Y0, Y6, Y6
-	VPAND        1216(BX), Y6, Y0
+	VPAND        608(BX), Y6, Y0
 	VMOVDQU      Y0, 448(DX)
 	VPSRLQ       $0x1d, Y6, Y0
 	VPADDQ       Y0, Y7, Y7
-	VPAND        1216(BX), Y7, Y0
+	VPAND        608(BX), Y7, Y0
 	VMOVDQU      Y0, 480(DX)
 	VPSRLQ       $0x1d, Y7, Y0
 	VPADDQ       Y0, Y8, Y8
-	VPAND        1216(BX), Y8, Y0
+	VPAND        608(BX), Y8, Y0
 	VMOVDQU      Y0, 512(DX)
 	VPSRLQ       $0x1d, Y8, Y0
 	VMOVDQU      Y0, 544(DX)
-	PREFETCHT0   -1152(AX)
-	PREFETCHT0   -1088(AX)
-	PREFETCHT0   -1024(AX)
-	PREFETCHT0   -960(AX)
-	PREFETCHT0   -896(AX)
+	PREFETCHT0   -1440(AX)
+	PREFETCHT0   -1376(AX)
+	PREFETCHT0   -1312(AX)
+	PREFETCHT0   -1248(AX)
+	PREFETCHT0   -1184(AX)
 	VMOVDQU      (DX), Y0
 	VPMULDQ      288(CX), Y0, Y1
-	VPADDQ       1280(BX), Y1, Y1
+	VPADDQ       640(BX), Y1, Y1
 	VPMULDQ      320(CX), Y0, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VPMULDQ      352(CX), Y0, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VPMULDQ      384(CX), Y0, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VPMULDQ      416(CX), Y0, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VPMULDQ      448(CX), Y0, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VPMULDQ      480(CX), Y0, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VPMULDQ      512(CX), Y0, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VPMULDQ      544(CX), Y0, Y0
-	VPADDQ       1344(BX), Y0, Y0
+	VPADDQ       672(BX), Y0, Y0
 	VPSRLQ       $0x1d, Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPAND        1216(BX), Y1, Y1
-	VPMULDQ      576(BX), Y1, Y9
+	VPAND        608(BX), Y1, Y1
+	VPMULDQ      288(BX), Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      640(BX), Y1, Y9
+	VPMULDQ      320(BX), Y1, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      704(BX), Y1, Y9
+	VPMULDQ      352(BX), Y1, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      768(BX), Y1, Y9
+	VPMULDQ      384(BX), Y1, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      832(BX), Y1, Y9
+	VPMULDQ      416(BX), Y1, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      896(BX), Y1, Y9
+	VPMULDQ      448(BX), Y1, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      960(BX), Y1, Y9
+	VPMULDQ      480(BX), Y1, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      1024(BX), Y1, Y9
+	VPMULDQ      512(BX), Y1, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1088(BX), Y1, Y1
-	VPADDQ       1344(BX), Y1, Y1
+	VPMULDQ      544(BX), Y1, Y1
+	VPADDQ       672(BX), Y1, Y1
 	VMOVDQU      32(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y2, Y2
@@ -6372,25 +3254,25 @@ next:
 	VPADDQ       Y9, Y1, Y1
 	VPSRLQ       $0x1d, Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPAND        1216(BX), Y2, Y2
-	VPMULDQ      576(BX), Y2, Y9
+	VPAND        608(BX), Y2, Y2
+	VPMULDQ      288(BX), Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      640(BX), Y2, Y9
+	VPMULDQ      320(BX), Y2, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      704(BX), Y2, Y9
+	VPMULDQ      352(BX), Y2, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      768(BX), Y2, Y9
+	VPMULDQ      384(BX), Y2, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      832(BX), Y2, Y9
+	VPMULDQ      416(BX), Y2, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      896(BX), Y2, Y9
+	VPMULDQ      448(BX), Y2, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      960(BX), Y2, Y9
+	VPMULDQ      480(BX), Y2, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1024(BX), Y2, Y9
+	VPMULDQ      512(BX), Y2, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1088(BX), Y2, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPMULDQ      544(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VMOVDQU      64(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y3, Y3
@@ -6412,25 +3294,25 @@ next:
 	VPADDQ       Y9, Y2, Y2
 	VPSRLQ       $0x1d, Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPAND        1216(BX), Y3, Y3
-	VPMULDQ      576(BX), Y3, Y9
+	VPAND        608(BX), Y3, Y3
+	VPMULDQ      288(BX), Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      640(BX), Y3, Y9
+	VPMULDQ      320(BX), Y3, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      704(BX), Y3, Y9
+	VPMULDQ      352(BX), Y3, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      768(BX), Y3, Y9
+	VPMULDQ      384(BX), Y3, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      832(BX), Y3, Y9
+	VPMULDQ      416(BX), Y3, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      896(BX), Y3, Y9
+	VPMULDQ      448(BX), Y3, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      960(BX), Y3, Y9
+	VPMULDQ      480(BX), Y3, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1024(BX), Y3, Y9
+	VPMULDQ      512(BX), Y3, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1088(BX), Y3, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPMULDQ      544(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VMOVDQU      96(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y4, Y4
@@ -6452,25 +3334,25 @@ next:
 	VPADDQ       Y9, Y3, Y3
 	VPSRLQ       $0x1d, Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPAND        1216(BX), Y4, Y4
-	VPMULDQ      576(BX), Y4, Y9
+	VPAND        608(BX), Y4, Y4
+	VPMULDQ      288(BX), Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      640(BX), Y4, Y9
+	VPMULDQ      320(BX), Y4, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      704(BX), Y4, Y9
+	VPMULDQ      352(BX), Y4, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      768(BX), Y4, Y9
+	VPMULDQ      384(BX), Y4, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      832(BX), Y4, Y9
+	VPMULDQ      416(BX), Y4, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      896(BX), Y4, Y9
+	VPMULDQ      448(BX), Y4, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      960(BX), Y4, Y9
+	VPMULDQ      480(BX), Y4, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1024(BX), Y4, Y9
+	VPMULDQ      512(BX), Y4, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1088(BX), Y4, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPMULDQ      544(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VMOVDQU      128(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y5, Y5
@@ -6492,25 +3374,25 @@ next:
 	VPADDQ       Y9, Y4, Y4
 	VPSRLQ       $0x1d, Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPAND        1216(BX), Y5, Y5
-	VPMULDQ      576(BX), Y5, Y9
+	VPAND        608(BX), Y5, Y5
+	VPMULDQ      288(BX), Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      640(BX), Y5, Y9
+	VPMULDQ      320(BX), Y5, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      704(BX), Y5, Y9
+	VPMULDQ      352(BX), Y5, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      768(BX), Y5, Y9
+	VPMULDQ      384(BX), Y5, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      832(BX), Y5, Y9
+	VPMULDQ      416(BX), Y5, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      896(BX), Y5, Y9
+	VPMULDQ      448(BX), Y5, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      960(BX), Y5, Y9
+	VPMULDQ      480(BX), Y5, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1024(BX), Y5, Y9
+	VPMULDQ      512(BX), Y5, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1088(BX), Y5, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPMULDQ      544(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VMOVDQU      160(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y6, Y6
@@ -6532,25 +3414,25 @@ next:
 	VPADDQ       Y9, Y5, Y5
 	VPSRLQ       $0x1d, Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPAND        1216(BX), Y6, Y6
-	VPMULDQ      576(BX), Y6, Y9
+	VPAND        608(BX), Y6, Y6
+	VPMULDQ      288(BX), Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      640(BX), Y6, Y9
+	VPMULDQ      320(BX), Y6, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      704(BX), Y6, Y9
+	VPMULDQ      352(BX), Y6, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      768(BX), Y6, Y9
+	VPMULDQ      384(BX), Y6, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      832(BX), Y6, Y9
+	VPMULDQ      416(BX), Y6, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      896(BX), Y6, Y9
+	VPMULDQ      448(BX), Y6, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      960(BX), Y6, Y9
+	VPMULDQ      480(BX), Y6, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1024(BX), Y6, Y9
+	VPMULDQ      512(BX), Y6, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1088(BX), Y6, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPMULDQ      544(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VMOVDQU      192(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y7, Y7
@@ -6572,25 +3454,25 @@ next:
 	VPADDQ       Y9, Y6, Y6
 	VPSRLQ       $0x1d, Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPAND        1216(BX), Y7, Y7
-	VPMULDQ      576(BX), Y7, Y9
+	VPAND        608(BX), Y7, Y7
+	VPMULDQ      288(BX), Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      640(BX), Y7, Y9
+	VPMULDQ      320(BX), Y7, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      704(BX), Y7, Y9
+	VPMULDQ      352(BX), Y7, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      768(BX), Y7, Y9
+	VPMULDQ      384(BX), Y7, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      832(BX), Y7, Y9
+	VPMULDQ      416(BX), Y7, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      896(BX), Y7, Y9
+	VPMULDQ      448(BX), Y7, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      960(BX), Y7, Y9
+	VPMULDQ      480(BX), Y7, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1024(BX), Y7, Y9
+	VPMULDQ      512(BX), Y7, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1088(BX), Y7, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPMULDQ      544(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VMOVDQU      224(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y8, Y8
@@ -6612,25 +3494,25 @@ next:
 	VPADDQ       Y9, Y7, Y7
 	VPSRLQ       $0x1d, Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPAND        1216(BX), Y8, Y8
-	VPMULDQ      576(BX), Y8, Y9
+	VPAND        608(BX), Y8, Y8
+	VPMULDQ      288(BX), Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      640(BX), Y8, Y9
+	VPMULDQ      320(BX), Y8, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      704(BX), Y8, Y9
+	VPMULDQ      352(BX), Y8, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      768(BX), Y8, Y9
+	VPMULDQ      384(BX), Y8, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      832(BX), Y8, Y9
+	VPMULDQ      416(BX), Y8, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      896(BX), Y8, Y9
+	VPMULDQ      448(BX), Y8, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      960(BX), Y8, Y9
+	VPMULDQ      480(BX), Y8, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1024(BX), Y8, Y9
+	VPMULDQ      512(BX), Y8, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      1088(BX), Y8, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPMULDQ      544(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VMOVDQU      256(DX), Y9
 	VPMULDQ      288(CX), Y9, Y10
 	VPADDQ       Y10, Y0, Y0
@@ -6650,101 +3532,101 @@ next:
 	VPADDQ       Y10, Y7, Y7
 	VPMULDQ      544(CX), Y9, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULUDQ     1152(BX), Y0, Y9
-	VPAND        1216(BX), Y9, Y9
+	VPMULUDQ     576(BX), Y0, Y9
+	VPAND        608(BX), Y9, Y9
 	VPMULDQ      (BX), Y9, Y10
 	VPADDQ       Y10, Y0, Y0
-	VPMULDQ      64(BX), Y9, Y10
+	VPMULDQ      32(BX), Y9, Y10
 	VPADDQ       Y10, Y1, Y1
-	VPMULDQ      128(BX), Y9, Y10
+	VPMULDQ      64(BX), Y9, Y10
 	VPADDQ       Y10, Y2, Y2
-	VPMULDQ      192(BX), Y9, Y10
+	VPMULDQ      96(BX), Y9, Y10
 	VPADDQ       Y10, Y3, Y3
-	VPMULDQ      256(BX), Y9, Y10
+	VPMULDQ      128(BX), Y9, Y10
 	VPADDQ       Y10, Y4, Y4
-	VPMULDQ      320(BX), Y9, Y10
+	VPMULDQ      160(BX), Y9, Y10
 	VPADDQ       Y10, Y5, Y5
-	VPMULDQ      384(BX), Y9, Y10
+	VPMULDQ      192(BX), Y9, Y10
 	VPADDQ       Y10, Y6, Y6
-	VPMULDQ      448(BX), Y9, Y10
+	VPMULDQ      224(BX), Y9, Y10
 	VPADDQ       Y10, Y7, Y7
-	VPMULDQ      512(BX), Y9, Y9
+	VPMULDQ      256(BX), Y9, Y9
 	VPADDQ       Y9, Y8, Y8
 	VPSRLQ       $0x1d, Y0, Y0
 	VPADDQ       Y0, Y1, Y1
-	VPAND        1216(BX), Y1, Y0
+	VPAND        608(BX), Y1, Y0
 	VMOVDQU      Y0, (DX)
 	VPSRLQ       $0x1d, Y1, Y0
 	VPADDQ       Y0, Y2, Y2
-	VPAND        1216(BX), Y2, Y0
+	VPAND        608(BX), Y2, Y0
 	VMOVDQU      Y0, 32(DX)
 	VPSRLQ       $0x1d, Y2, Y0
 	VPADDQ       Y0, Y3, Y3
-	VPAND        1216(BX), Y3, Y0
+	VPAND        608(BX), Y3, Y0
 	VMOVDQU      Y0, 64(DX)
 	VPSRLQ       $0x1d, Y3, Y0
 	VPADDQ       Y0, Y4, Y4
-	VPAND        1216(BX), Y4, Y0
+	VPAND        608(BX), Y4, Y0
 	VMOVDQU      Y0, 96(DX)
 	VPSRLQ       $0x1d, Y4, Y0
 	VPADDQ       Y0, Y5, Y5
-	VPAND        1216(BX), Y5, Y0
+	VPAND        608(BX), Y5, Y0
 	VMOVDQU      Y0, 128(DX)
 	VPSRLQ       $0x1d, Y5, Y0
 	VPADDQ       Y0, Y6, Y6
-	VPAND        1216(BX), Y6, Y0
+	VPAND        608(BX), Y6, Y0
 	VMOVDQU      Y0, 160(DX)
 	VPSRLQ       $0x1d, Y6, Y0
 	VPADDQ       Y0, Y7, Y7
-	VPAND        1216(BX), Y7, Y0
+	VPAND        608(BX), Y7, Y0
 	VMOVDQU      Y0, 192(DX)
 	VPSRLQ       $0x1d, Y7, Y0
 	VPADDQ       Y0, Y8, Y8
-	VPAND        1216(BX), Y8, Y0
+	VPAND        608(BX), Y8, Y0
 	VMOVDQU      Y0, 224(DX)
 	VPSRLQ       $0x1d, Y8, Y0
 	VMOVDQU      Y0, 256(DX)
 	VMOVDQU      288(DX), Y0
 	VPMULDQ      Y0, Y0, Y1
-	VPADDQ       1280(BX), Y1, Y1
+	VPADDQ       640(BX), Y1, Y1
 	VPADDD       Y0, Y0, Y0
 	VPMULDQ      320(DX), Y0, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VPMULDQ      352(DX), Y0, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VPMULDQ      384(DX), Y0, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VPMULDQ      416(DX), Y0, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VPMULDQ      448(DX), Y0, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VPMULDQ      480(DX), Y0, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VPMULDQ      512(DX), Y0, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VPMULDQ      544(DX), Y0, Y0
-	VPADDQ       1344(BX), Y0, Y0
+	VPADDQ       672(BX), Y0, Y0
 	VPSRLQ       $0x1d, Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPAND        1216(BX), Y1, Y1
-	VPMULDQ      576(BX), Y1, Y9
+	VPAND        608(BX), Y1, Y1
+	VPMULDQ      288(BX), Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      640(BX), Y1, Y9
+	VPMULDQ      320(BX), Y1, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      704(BX), Y1, Y9
+	VPMULDQ      352(BX), Y1, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      768(BX), Y1, Y9
+	VPMULDQ      384(BX), Y1, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      832(BX), Y1, Y9
+	VPMULDQ      416(BX), Y1, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      896(BX), Y1, Y9
+	VPMULDQ      448(BX), Y1, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      960(BX), Y1, Y9
+	VPMULDQ      480(BX), Y1, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      1024(BX), Y1, Y9
+	VPMULDQ      512(BX), Y1, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1088(BX), Y1, Y1
-	VPADDQ       1344(BX), Y1, Y1
+	VPMULDQ      544(BX), Y1, Y1
+	VPADDQ       672(BX), Y1, Y1
 	VMOVDQU      320(DX), Y9
 	VPMULDQ      Y9, Y9, Y10
 	VPADDQ       Y10, Y3, Y3
@@ -6765,25 +3647,25 @@ next:
 	VPADDQ       Y9, Y1, Y1
 	VPSRLQ       $0x1d, Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPAND        1216(BX), Y2, Y2
-	VPMULDQ      576(BX), Y2, Y9
+	VPAND        608(BX), Y2, Y2
+	VPMULDQ      288(BX), Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      640(BX), Y2, Y9
+	VPMULDQ      320(BX), Y2, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      704(BX), Y2, Y9
+	VPMULDQ      352(BX), Y2, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      768(BX), Y2, Y9
+	VPMULDQ      384(BX), Y2, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      832(BX), Y2, Y9
+	VPMULDQ      416(BX), Y2, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      896(BX), Y2, Y9
+	VPMULDQ      448(BX), Y2, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      960(BX), Y2, Y9
+	VPMULDQ      480(BX), Y2, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1024(BX), Y2, Y9
+	VPMULDQ      512(BX), Y2, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1088(BX), Y2, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPMULDQ      544(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VMOVDQU      352(DX), Y9
 	VPMULDQ      Y9, Y9, Y10
 	VPADDQ       Y10, Y5, Y5
@@ -6802,25 +3684,25 @@ next:
 	VPADDQ       Y9, Y2, Y2
 	VPSRLQ       $0x1d, Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPAND        1216(BX), Y3, Y3
-	VPMULDQ      576(BX), Y3, Y9
+	VPAND        608(BX), Y3, Y3
+	VPMULDQ      288(BX), Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      640(BX), Y3, Y9
+	VPMULDQ      320(BX), Y3, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      704(BX), Y3, Y9
+	VPMULDQ      352(BX), Y3, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      768(BX), Y3, Y9
+	VPMULDQ      384(BX), Y3, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      832(BX), Y3, Y9
+	VPMULDQ      416(BX), Y3, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      896(BX), Y3, Y9
+	VPMULDQ      448(BX), Y3, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      960(BX), Y3, Y9
+	VPMULDQ      480(BX), Y3, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1024(BX), Y3, Y9
+	VPMULDQ      512(BX), Y3, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1088(BX), Y3, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPMULDQ      544(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VMOVDQU      384(DX), Y9
 	VPMULDQ      Y9, Y9, Y10
 	VPADDQ       Y10, Y7, Y7
@@ -6837,25 +3719,25 @@ next:
 	VPADDQ       Y9, Y3, Y3
 	VPSRLQ       $0x1d, Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPAND        1216(BX), Y4, Y4
-	VPMULDQ      576(BX), Y4, Y9
+	VPAND        608(BX), Y4, Y4
+	VPMULDQ      288(BX), Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      640(BX), Y4, Y9
+	VPMULDQ      320(BX), Y4, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      704(BX), Y4, Y9
+	VPMULDQ      352(BX), Y4, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      768(BX), Y4, Y9
+	VPMULDQ      384(BX), Y4, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      832(BX), Y4, Y9
+	VPMULDQ      416(BX), Y4, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      896(BX), Y4, Y9
+	VPMULDQ      448(BX), Y4, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      960(BX), Y4, Y9
+	VPMULDQ      480(BX), Y4, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1024(BX), Y4, Y9
+	VPMULDQ      512(BX), Y4, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1088(BX), Y4, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPMULDQ      544(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VMOVDQU      416(DX), Y9
 	VPMULDQ      Y9, Y9, Y10
 	VPADDQ       Y10, Y0, Y0
@@ -6870,25 +3752,25 @@ next:
 	VPADDQ       Y9, Y4, Y4
 	VPSRLQ       $0x1d, Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPAND        1216(BX), Y5, Y5
-	VPMULDQ      576(BX), Y5, Y9
+	VPAND        608(BX), Y5, Y5
+	VPMULDQ      288(BX), Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      640(BX), Y5, Y9
+	VPMULDQ      320(BX), Y5, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      704(BX), Y5, Y9
+	VPMULDQ      352(BX), Y5, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      768(BX), Y5, Y9
+	VPMULDQ      384(BX), Y5, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      832(BX), Y5, Y9
+	VPMULDQ      416(BX), Y5, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      896(BX), Y5, Y9
+	VPMULDQ      448(BX), Y5, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      960(BX), Y5, Y9
+	VPMULDQ      480(BX), Y5, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1024(BX), Y5, Y9
+	VPMULDQ      512(BX), Y5, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1088(BX), Y5, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPMULDQ      544(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VMOVDQU      448(DX), Y9
 	VPMULDQ      Y9, Y9, Y10
 	VPADDQ       Y10, Y2, Y2
@@ -6901,25 +3783,25 @@ next:
 	VPADDQ       Y9, Y5, Y5
 	VPSRLQ       $0x1d, Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPAND        1216(BX), Y6, Y6
-	VPMULDQ      576(BX), Y6, Y9
+	VPAND        608(BX), Y6, Y6
+	VPMULDQ      288(BX), Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      640(BX), Y6, Y9
+	VPMULDQ      320(BX), Y6, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      704(BX), Y6, Y9
+	VPMULDQ      352(BX), Y6, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      768(BX), Y6, Y9
+	VPMULDQ      384(BX), Y6, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      832(BX), Y6, Y9
+	VPMULDQ      416(BX), Y6, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      896(BX), Y6, Y9
+	VPMULDQ      448(BX), Y6, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      960(BX), Y6, Y9
+	VPMULDQ      480(BX), Y6, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1024(BX), Y6, Y9
+	VPMULDQ      512(BX), Y6, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1088(BX), Y6, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPMULDQ      544(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VMOVDQU      480(DX), Y9
 	VPMULDQ      Y9, Y9, Y10
 	VPADDQ       Y10, Y4, Y4
@@ -6930,25 +3812,25 @@ next:
 	VPADDQ       Y9, Y6, Y6
 	VPSRLQ       $0x1d, Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPAND        1216(BX), Y7, Y7
-	VPMULDQ      576(BX), Y7, Y9
+	VPAND        608(BX), Y7, Y7
+	VPMULDQ      288(BX), Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      640(BX), Y7, Y9
+	VPMULDQ      320(BX), Y7, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      704(BX), Y7, Y9
+	VPMULDQ      352(BX), Y7, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      768(BX), Y7, Y9
+	VPMULDQ      384(BX), Y7, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      832(BX), Y7, Y9
+	VPMULDQ      416(BX), Y7, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      896(BX), Y7, Y9
+	VPMULDQ      448(BX), Y7, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      960(BX), Y7, Y9
+	VPMULDQ      480(BX), Y7, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1024(BX), Y7, Y9
+	VPMULDQ      512(BX), Y7, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1088(BX), Y7, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPMULDQ      544(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VMOVDQU      512(DX), Y9
 	VPMULDQ      Y9, Y9, Y10
 	VPADDQ       Y10, Y6, Y6
@@ -6957,125 +3839,125 @@ next:
 	VPADDQ       Y9, Y7, Y7
 	VPSRLQ       $0x1d, Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPAND        1216(BX), Y8, Y8
-	VPMULDQ      576(BX), Y8, Y9
+	VPAND        608(BX), Y8, Y8
+	VPMULDQ      288(BX), Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      640(BX), Y8, Y9
+	VPMULDQ      320(BX), Y8, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      704(BX), Y8, Y9
+	VPMULDQ      352(BX), Y8, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      768(BX), Y8, Y9
+	VPMULDQ      384(BX), Y8, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      832(BX), Y8, Y9
+	VPMULDQ      416(BX), Y8, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      896(BX), Y8, Y9
+	VPMULDQ      448(BX), Y8, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      960(BX), Y8, Y9
+	VPMULDQ      480(BX), Y8, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1024(BX), Y8, Y9
+	VPMULDQ      512(BX), Y8, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      1088(BX), Y8, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPMULDQ      544(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VMOVDQU      544(DX), Y9
 	VPMULDQ      Y9, Y9, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULUDQ     1152(BX), Y0, Y9
+	VPMULUDQ     576(BX), Y0, Y9
 	VMOVDQU      256(CX), Y10
 	VPADDD       Y10, Y10, Y10
 	VPADDD       544(CX), Y10, Y10
-	VPMULDQ      1408(BX), Y10, Y10
+	VPMULDQ      704(BX), Y10, Y10
 	VPSUBD       Y10, Y9, Y9
-	VPAND        1216(BX), Y9, Y9
+	VPAND        608(BX), Y9, Y9
 	VPADDD       Y10, Y9, Y9
 	VPMULDQ      (BX), Y9, Y10
 	VPADDQ       Y10, Y0, Y0
-	VPMULDQ      64(BX), Y9, Y10
+	VPMULDQ      32(BX), Y9, Y10
 	VPADDQ       Y10, Y1, Y1
-	VPMULDQ      128(BX), Y9, Y10
+	VPMULDQ      64(BX), Y9, Y10
 	VPADDQ       Y10, Y2, Y2
-	VPMULDQ      192(BX), Y9, Y10
+	VPMULDQ      96(BX), Y9, Y10
 	VPADDQ       Y10, Y3, Y3
-	VPMULDQ      256(BX), Y9, Y10
+	VPMULDQ      128(BX), Y9, Y10
 	VPADDQ       Y10, Y4, Y4
-	VPMULDQ      320(BX), Y9, Y10
+	VPMULDQ      160(BX), Y9, Y10
 	VPADDQ       Y10, Y5, Y5
-	VPMULDQ      384(BX), Y9, Y10
+	VPMULDQ      192(BX), Y9, Y10
 	VPADDQ       Y10, Y6, Y6
-	VPMULDQ      448(BX), Y9, Y10
+	VPMULDQ      224(BX), Y9, Y10
 	VPADDQ       Y10, Y7, Y7
-	VPMULDQ      512(BX), Y9, Y9
+	VPMULDQ      256(BX), Y9, Y9
 	VPADDQ       Y9, Y8, Y8
 	VMOVDQU      (CX), Y9
 	VPADDD       Y9, Y9, Y9
 	VPADDD       288(CX), Y9, Y9
-	VPMULDQ      1472(BX), Y9, Y9
+	VPMULDQ      736(BX), Y9, Y9
 	VPADDQ       Y9, Y1, Y1
 	VPSRLQ       $0x1d, Y0, Y0
 	VPADDQ       Y0, Y1, Y1
-	VPAND        1216(BX), Y1, Y0
+	VPAND        608(BX), Y1, Y0
 	VMOVDQU      Y0, 576(DX)
 	VMOVDQU      32(CX), Y0
 	VPADDD       Y0, Y0, Y0
 	VPADDD       320(CX), Y0, Y0
-	VPMULDQ      1472(BX), Y0, Y0
+	VPMULDQ      736(BX), Y0, Y0
 	VPADDQ       Y0, Y2, Y2
 	VPSRLQ       $0x1d, Y1, Y0
 	VPADDQ       Y0, Y2, Y2
-	VPAND        1216(BX), Y2, Y0
+	VPAND        608(BX), Y2, Y0
 	VMOVDQU      Y0, 608(DX)
 	VMOVDQU      64(CX), Y0
 	VPADDD       Y0, Y0, Y0
 	VPADDD       352(CX), Y0, Y0
-	VPMULDQ      1472(BX), Y0, Y0
+	VPMULDQ      736(BX), Y0, Y0
 	VPADDQ       Y0, Y3, Y3
 	VPSRLQ       $0x1d, Y2, Y0
 	VPADDQ       Y0, Y3, Y3
-	VPAND        1216(BX), Y3, Y0
+	VPAND        608(BX), Y3, Y0
 	VMOVDQU      Y0, 640(DX)
 	VMOVDQU      96(CX), Y0
 	VPADDD       Y0, Y0, Y0
 	VPADDD       384(CX), Y0, Y0
-	VPMULDQ      1472(BX), Y0, Y0
+	VPMULDQ      736(BX), Y0, Y0
 	VPADDQ       Y0, Y4, Y4
 	VPSRLQ       $0x1d, Y3, Y0
 	VPADDQ       Y0, Y4, Y4
-	VPAND        1216(BX), Y4, Y0
+	VPAND        608(BX), Y4, Y0
 	VMOVDQU      Y0, 672(DX)
 	VMOVDQU      128(CX), Y0
 	VPADDD       Y0, Y0, Y0
 	VPADDD       416(CX), Y0, Y0
-	VPMULDQ      1472(BX), Y0, Y0
+	VPMULDQ      736(BX), Y0, Y0
 	VPADDQ       Y0, Y5, Y5
 	VPSRLQ       $0x1d, Y4, Y0
 	VPADDQ       Y0, Y5, Y5
-	VPAND        1216(BX), Y5, Y0
+	VPAND        608(BX), Y5, Y0
 	VMOVDQU      Y0, 704(DX)
 	VMOVDQU      160(CX), Y0
 	VPADDD       Y0, Y0, Y0
 	VPADDD       448(CX), Y0, Y0
-	VPMULDQ      1472(BX), Y0, Y0
+	VPMULDQ      736(BX), Y0, Y0
 	VPADDQ       Y0, Y6, Y6
 	VPSRLQ       $0x1d, Y5, Y0
 	VPADDQ       Y0, Y6, Y6
-	VPAND        1216(BX), Y6, Y0
+	VPAND        608(BX), Y6, Y0
 	VMOVDQU      Y0, 736(DX)
 	VMOVDQU      192(CX), Y0
 	VPADDD       Y0, Y0, Y0
 	VPADDD       480(CX), Y0, Y0
-	VPMULDQ      1472(BX), Y0, Y0
+	VPMULDQ      736(BX), Y0, Y0
 	VPADDQ       Y0, Y7, Y7
 	VPSRLQ       $0x1d, Y6, Y0
 	VPADDQ       Y0, Y7, Y7
-	VPAND        1216(BX), Y7, Y0
+	VPAND        608(BX), Y7, Y0
 	VMOVDQU      Y0, 768(DX)
 	VMOVDQU      224(CX), Y0
 	VPADDD       Y0, Y0, Y0
 	VPADDD       512(CX), Y0, Y0
-	VPMULDQ      1472(BX), Y0, Y0
+	VPMULDQ      736(BX), Y0, Y0
 	VPADDQ       Y0, Y8, Y8
 	VPSRLQ       $0x1d, Y7, Y0
 	VPADDQ       Y0, Y8, Y8
-	VPAND        1216(BX), Y8, Y0
+	VPAND        608(BX), Y8, Y0
 	VMOVDQU      Y0, 800(DX)
 	VPSRLQ       $0x1d, Y8, Y0
 	VMOVDQU      256(CX), Y1
@@ -7086,44 +3968,44 @@ next:
 	VMOVDQU      (CX), Y0
 	VPSUBD       576(DX), Y0, Y0
 	VPMULDQ      288(DX), Y0, Y1
-	VPADDQ       1280(BX), Y1, Y1
+	VPADDQ       640(BX), Y1, Y1
 	VPMULDQ      320(DX), Y0, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VPMULDQ      352(DX), Y0, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VPMULDQ      384(DX), Y0, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VPMULDQ      416(DX), Y0, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VPMULDQ      448(DX), Y0, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VPMULDQ      480(DX), Y0, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VPMULDQ      512(DX), Y0, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VPMULDQ      544(DX), Y0, Y0
-	VPADDQ       1344(BX), Y0, Y0
+	VPADDQ       672(BX), Y0, Y0
 	VPSRLQ       $0x1d, Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPAND        1216(BX), Y1, Y1
-	VPMULDQ      576(BX), Y1, Y9
+	VPAND        608(BX), Y1, Y1
+	VPMULDQ      288(BX), Y1, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      640(BX), Y1, Y9
+	VPMULDQ      320(BX), Y1, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      704(BX), Y1, Y9
+	VPMULDQ      352(BX), Y1, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      768(BX), Y1, Y9
+	VPMULDQ      384(BX), Y1, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      832(BX), Y1, Y9
+	VPMULDQ      416(BX), Y1, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      896(BX), Y1, Y9
+	VPMULDQ      448(BX), Y1, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      960(BX), Y1, Y9
+	VPMULDQ      480(BX), Y1, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      1024(BX), Y1, Y9
+	VPMULDQ      512(BX), Y1, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1088(BX), Y1, Y1
-	VPADDQ       1344(BX), Y1, Y1
+	VPMULDQ      544(BX), Y1, Y1
+	VPADDQ       672(BX), Y1, Y1
 	VMOVDQU      32(CX), Y9
 	VPSUBD       608(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7146,25 +4028,25 @@ next:
 	VPADDQ       Y9, Y1, Y1
 	VPSRLQ       $0x1d, Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPAND        1216(BX), Y2, Y2
-	VPMULDQ      576(BX), Y2, Y9
+	VPAND        608(BX), Y2, Y2
+	VPMULDQ      288(BX), Y2, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      640(BX), Y2, Y9
+	VPMULDQ      320(BX), Y2, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      704(BX), Y2, Y9
+	VPMULDQ      352(BX), Y2, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      768(BX), Y2, Y9
+	VPMULDQ      384(BX), Y2, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      832(BX), Y2, Y9
+	VPMULDQ      416(BX), Y2, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      896(BX), Y2, Y9
+	VPMULDQ      448(BX), Y2, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      960(BX), Y2, Y9
+	VPMULDQ      480(BX), Y2, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      1024(BX), Y2, Y9
+	VPMULDQ      512(BX), Y2, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1088(BX), Y2, Y2
-	VPADDQ       1344(BX), Y2, Y2
+	VPMULDQ      544(BX), Y2, Y2
+	VPADDQ       672(BX), Y2, Y2
 	VMOVDQU      64(CX), Y9
 	VPSUBD       640(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7187,25 +4069,25 @@ next:
 	VPADDQ       Y9, Y2, Y2
 	VPSRLQ       $0x1d, Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPAND        1216(BX), Y3, Y3
-	VPMULDQ      576(BX), Y3, Y9
+	VPAND        608(BX), Y3, Y3
+	VPMULDQ      288(BX), Y3, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      640(BX), Y3, Y9
+	VPMULDQ      320(BX), Y3, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      704(BX), Y3, Y9
+	VPMULDQ      352(BX), Y3, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      768(BX), Y3, Y9
+	VPMULDQ      384(BX), Y3, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      832(BX), Y3, Y9
+	VPMULDQ      416(BX), Y3, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      896(BX), Y3, Y9
+	VPMULDQ      448(BX), Y3, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      960(BX), Y3, Y9
+	VPMULDQ      480(BX), Y3, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      1024(BX), Y3, Y9
+	VPMULDQ      512(BX), Y3, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1088(BX), Y3, Y3
-	VPADDQ       1344(BX), Y3, Y3
+	VPMULDQ      544(BX), Y3, Y3
+	VPADDQ       672(BX), Y3, Y3
 	VMOVDQU      96(CX), Y9
 	VPSUBD       672(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7228,25 +4110,25 @@ next:
 	VPADDQ       Y9, Y3, Y3
 	VPSRLQ       $0x1d, Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPAND        1216(BX), Y4, Y4
-	VPMULDQ      576(BX), Y4, Y9
+	VPAND        608(BX), Y4, Y4
+	VPMULDQ      288(BX), Y4, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      640(BX), Y4, Y9
+	VPMULDQ      320(BX), Y4, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      704(BX), Y4, Y9
+	VPMULDQ      352(BX), Y4, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      768(BX), Y4, Y9
+	VPMULDQ      384(BX), Y4, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      832(BX), Y4, Y9
+	VPMULDQ      416(BX), Y4, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      896(BX), Y4, Y9
+	VPMULDQ      448(BX), Y4, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      960(BX), Y4, Y9
+	VPMULDQ      480(BX), Y4, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      1024(BX), Y4, Y9
+	VPMULDQ      512(BX), Y4, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1088(BX), Y4, Y4
-	VPADDQ       1344(BX), Y4, Y4
+	VPMULDQ      544(BX), Y4, Y4
+	VPADDQ       672(BX), Y4, Y4
 	VMOVDQU      128(CX), Y9
 	VPSUBD       704(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7269,25 +4151,25 @@ next:
 	VPADDQ       Y9, Y4, Y4
 	VPSRLQ       $0x1d, Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPAND        1216(BX), Y5, Y5
-	VPMULDQ      576(BX), Y5, Y9
+	VPAND        608(BX), Y5, Y5
+	VPMULDQ      288(BX), Y5, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      640(BX), Y5, Y9
+	VPMULDQ      320(BX), Y5, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      704(BX), Y5, Y9
+	VPMULDQ      352(BX), Y5, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      768(BX), Y5, Y9
+	VPMULDQ      384(BX), Y5, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      832(BX), Y5, Y9
+	VPMULDQ      416(BX), Y5, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      896(BX), Y5, Y9
+	VPMULDQ      448(BX), Y5, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      960(BX), Y5, Y9
+	VPMULDQ      480(BX), Y5, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      1024(BX), Y5, Y9
+	VPMULDQ      512(BX), Y5, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1088(BX), Y5, Y5
-	VPADDQ       1344(BX), Y5, Y5
+	VPMULDQ      544(BX), Y5, Y5
+	VPADDQ       672(BX), Y5, Y5
 	VMOVDQU      160(CX), Y9
 	VPSUBD       736(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7310,25 +4192,25 @@ next:
 	VPADDQ       Y9, Y5, Y5
 	VPSRLQ       $0x1d, Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPAND        1216(BX), Y6, Y6
-	VPMULDQ      576(BX), Y6, Y9
+	VPAND        608(BX), Y6, Y6
+	VPMULDQ      288(BX), Y6, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      640(BX), Y6, Y9
+	VPMULDQ      320(BX), Y6, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      704(BX), Y6, Y9
+	VPMULDQ      352(BX), Y6, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      768(BX), Y6, Y9
+	VPMULDQ      384(BX), Y6, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      832(BX), Y6, Y9
+	VPMULDQ      416(BX), Y6, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      896(BX), Y6, Y9
+	VPMULDQ      448(BX), Y6, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      960(BX), Y6, Y9
+	VPMULDQ      480(BX), Y6, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      1024(BX), Y6, Y9
+	VPMULDQ      512(BX), Y6, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1088(BX), Y6, Y6
-	VPADDQ       1344(BX), Y6, Y6
+	VPMULDQ      544(BX), Y6, Y6
+	VPADDQ       672(BX), Y6, Y6
 	VMOVDQU      192(CX), Y9
 	VPSUBD       768(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7351,25 +4233,25 @@ next:
 	VPADDQ       Y9, Y6, Y6
 	VPSRLQ       $0x1d, Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPAND        1216(BX), Y7, Y7
-	VPMULDQ      576(BX), Y7, Y9
+	VPAND        608(BX), Y7, Y7
+	VPMULDQ      288(BX), Y7, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULDQ      640(BX), Y7, Y9
+	VPMULDQ      320(BX), Y7, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      704(BX), Y7, Y9
+	VPMULDQ      352(BX), Y7, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      768(BX), Y7, Y9
+	VPMULDQ      384(BX), Y7, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      832(BX), Y7, Y9
+	VPMULDQ      416(BX), Y7, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      896(BX), Y7, Y9
+	VPMULDQ      448(BX), Y7, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      960(BX), Y7, Y9
+	VPMULDQ      480(BX), Y7, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      1024(BX), Y7, Y9
+	VPMULDQ      512(BX), Y7, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1088(BX), Y7, Y7
-	VPADDQ       1344(BX), Y7, Y7
+	VPMULDQ      544(BX), Y7, Y7
+	VPADDQ       672(BX), Y7, Y7
 	VMOVDQU      224(CX), Y9
 	VPSUBD       800(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7392,25 +4274,25 @@ next:
 	VPADDQ       Y9, Y7, Y7
 	VPSRLQ       $0x1d, Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPAND        1216(BX), Y8, Y8
-	VPMULDQ      576(BX), Y8, Y9
+	VPAND        608(BX), Y8, Y8
+	VPMULDQ      288(BX), Y8, Y9
 	VPADDQ       Y9, Y0, Y0
-	VPMULDQ      640(BX), Y8, Y9
+	VPMULDQ      320(BX), Y8, Y9
 	VPADDQ       Y9, Y1, Y1
-	VPMULDQ      704(BX), Y8, Y9
+	VPMULDQ      352(BX), Y8, Y9
 	VPADDQ       Y9, Y2, Y2
-	VPMULDQ      768(BX), Y8, Y9
+	VPMULDQ      384(BX), Y8, Y9
 	VPADDQ       Y9, Y3, Y3
-	VPMULDQ      832(BX), Y8, Y9
+	VPMULDQ      416(BX), Y8, Y9
 	VPADDQ       Y9, Y4, Y4
-	VPMULDQ      896(BX), Y8, Y9
+	VPMULDQ      448(BX), Y8, Y9
 	VPADDQ       Y9, Y5, Y5
-	VPMULDQ      960(BX), Y8, Y9
+	VPMULDQ      480(BX), Y8, Y9
 	VPADDQ       Y9, Y6, Y6
-	VPMULDQ      1024(BX), Y8, Y9
+	VPMULDQ      512(BX), Y8, Y9
 	VPADDQ       Y9, Y7, Y7
-	VPMULDQ      1088(BX), Y8, Y8
-	VPADDQ       1344(BX), Y8, Y8
+	VPMULDQ      544(BX), Y8, Y8
+	VPADDQ       672(BX), Y8, Y8
 	VMOVDQU      256(CX), Y9
 	VPSUBD       832(DX), Y9, Y9
 	VPMULDQ      288(DX), Y9, Y10
@@ -7431,106 +4313,66 @@ next:
 	VPADDQ       Y10, Y7, Y7
 	VPMULDQ      544(DX), Y9, Y9
 	VPADDQ       Y9, Y8, Y8
-	VPMULUDQ     1152(BX), Y0, Y9
+	VPMULUDQ     576(BX), Y0, Y9
 	VMOVSHDUP    256(CX), Y10
-	VPMULDQ      1408(BX), Y10, Y10
+	VPMULDQ      704(BX), Y10, Y10
 	VPSUBD       Y10, Y9, Y9
-	VPAND        1216(BX), Y9, Y9
+	VPAND        608(BX), Y9, Y9
 	VPADDD       Y10, Y9, Y9
 	VPMULDQ      (BX), Y9, Y10
 	VPADDQ       Y10, Y0, Y0
-	VPMULDQ      64(BX), Y9, Y10
+	VPMULDQ      32(BX), Y9, Y10
 	VPADDQ       Y10, Y1, Y1
-	VPMULDQ      128(BX), Y9, Y10
+	VPMULDQ      64(BX), Y9, Y10
 	VPADDQ       Y10, Y2, Y2
-	VPMULDQ      192(BX), Y9, Y10
+	VPMULDQ      96(BX), Y9, Y10
 	VPADDQ       Y10, Y3, Y3
-	VPMULDQ      256(BX), Y9, Y10
+	VPMULDQ      128(BX), Y9, Y10
 	VPADDQ       Y10, Y4, Y4
-	VPMULDQ      320(BX), Y9, Y10
+	VPMULDQ      160(BX), Y9, Y10
 	VPADDQ       Y10, Y5, Y5
-	VPMULDQ      384(BX), Y9, Y10
+	VPMULDQ      192(BX), Y9, Y10
 	VPADDQ       Y10, Y6, Y6
-	VPMULDQ      448(BX), Y9, Y10
+	VPMULDQ      224(BX), Y9, Y10
 	VPADDQ       Y10, Y7, Y7
-	VPMULDQ      512(BX), Y9, Y9
+	VPMULDQ      256(BX), Y9, Y9
 	VPADDQ       Y9, Y8, Y8
 	VMOVSHDUP    (CX), Y9
-	VPMULDQ      1472(BX), Y9, Y9
+	VPMULDQ      736(BX), Y9, Y9
 	VPADDQ       Y9, Y1, Y1
 	VPSRLQ       $0x1d, Y0, Y0
 	VPADDQ       Y0, Y1, Y1
-	VPAND        1216(BX), Y1, Y0
-	VMOVDQU      Y0, 288(DX)
-	VMOVSHDUP    32(CX), Y0
-	VPMULDQ      1472(BX), Y0, Y0
-	VPADDQ       Y0, Y2, Y2
-	VPSRLQ       $0x1d, Y1, Y0
-	VPADDQ       Y0, Y2, Y2
-	VPAND        1216(BX), Y2, Y0
-	VMOVDQU      Y0, 320(DX)
-	VMOVSHDUP    64(CX), Y0
-	VPMULDQ      1472(BX), Y0, Y0
-	VPADDQ       Y0, Y3, Y3
-	VPSRLQ       $0x1d, Y2, Y0
-	VPADDQ       Y0, Y3, Y3
-	VPAND        1216(BX), Y3, Y0
-	VMOVDQU      Y0, 352(DX)
-	VMOVSHDUP    96(CX), Y0
-	VPMULDQ      1472(BX), Y0, Y0
-	VPADDQ       Y0, Y4, Y4
-	VPSRLQ       $0x1d, Y3, Y0
-	VPADDQ       Y0, Y4, Y4
-	VPAND        1216(BX), Y4, Y0
-	VMOVDQU      Y0, 384(DX)
-	VMOVSHDUP    128(CX), Y0
-	VPMULDQ      1472(BX), Y0, Y0
-	VPADDQ       Y0, Y5, Y5
-	VPSRLQ       $0x1d, Y4, Y0
-	VPADDQ       Y0, Y5, Y5
-	VPAND        1216(BX), Y5, Y0
-	VMOVDQU      Y0, 416(DX)
-	VMOVSHDUP    160(CX), Y0
-	VPMULDQ      1472(BX), Y0, Y0
-	VPADDQ       Y0, Y6, Y6
-	VPSRLQ       $0x1d, Y5, Y0
-	VPADDQ       Y0, Y6, Y6
-	VPAND        1216(BX), Y6, Y0
-	VMOVDQU      Y0, 448(DX)
-	VMOVSHDUP    192(CX), Y0
-	VPMULDQ      1472(BX), Y0, Y0
-	VPADDQ       Y0, Y7, Y7
-	VPSRLQ       $0x1d, Y6, Y0
-	VPADDQ       Y0, Y7, Y7
-	VPAND        1216(BX), Y7, Y0
-	VMOVDQU      Y0, 480(DX)
-	VMOVSHDUP    224(CX), Y0
-	VPMULDQ      1472(BX), Y0, Y0
-	VPADDQ       Y0, Y8, Y8
-	VPSRLQ       $0x1d, Y7, Y0
-	VPADDQ       Y0, Y8, Y8
-	VPAND        1216(BX), Y8, Y0
-	VMOVDQU      Y0, 512(DX)
-	VPSRLQ       $0x1d, Y8, Y0
-	VMOVSHDUP    256(CX), Y1
-	VPSUBD       Y1, Y0, Y0
-	VMOVDQU      Y0, 544(DX)
-	VMOVDQU      288(DX), Y0
+	VPAND        608(BX), Y1, Y0
 	VPSLLQ       $0x20, Y0, Y0
 	VPBLENDD     $0x55, 576(DX), Y0, Y0
-	VMOVDQU      320(DX), Y1
+	VMOVSHDUP    32(CX), Y9
+	VPMULDQ      736(BX), Y9, Y9
+	VPADDQ       Y9, Y2, Y2
+	VPSRLQ       $0x1d, Y1, Y1
+	VPADDQ       Y1, Y2, Y2
+	VPAND        608(BX), Y2, Y1
 	VPSLLQ       $0x20, Y1, Y1
 	VPBLENDD     $0x55, 608(DX), Y1, Y1
-	VPUNPCKLQDQ  Y1, Y0, Y2
-	VMOVDQU      X2, (AX)
-	VEXTRACTI128 $0x01, Y2, 144(AX)
+	VPUNPCKLQDQ  Y1, Y0, Y9
+	VMOVDQU      X9, (AX)
+	VEXTRACTI128 $0x01, Y9, 144(AX)
 	VPUNPCKHQDQ  Y1, Y0, Y0
 	VMOVDQU      X0, 72(AX)
 	VEXTRACTI128 $0x01, Y0, 216(AX)
-	VMOVDQU      352(DX), Y0
+	VMOVSHDUP    64(CX), Y0
+	VPMULDQ      736(BX), Y0, Y0
+	VPADDQ       Y0, Y3, Y3
+	VPSRLQ       $0x1d, Y2, Y0
+	VPADDQ       Y0, Y3, Y3
+	VPAND        608(BX), Y3, Y0
 	VPSLLQ       $0x20, Y0, Y0
 	VPBLENDD     $0x55, 640(DX), Y0, Y0
-	VMOVDQU      384(DX), Y1
+	VMOVSHDUP    96(CX), Y1
+	VPMULDQ      736(BX), Y1, Y1
+	VPADDQ       Y1, Y4, Y4
+	VPSRLQ       $0x1d, Y3, Y1
+	VPADDQ       Y1, Y4, Y4
+	VPAND        608(BX), Y4, Y1
 	VPSLLQ       $0x20, Y1, Y1
 	VPBLENDD     $0x55, 672(DX), Y1, Y1
 	VPUNPCKLQDQ  Y1, Y0, Y2
@@ -7539,10 +4381,20 @@ next:
 	VPUNPCKHQDQ  Y1, Y0, Y0
 	VMOVDQU      X0, 88(AX)
 	VEXTRACTI128 $0x01, Y0, 232(AX)
-	VMOVDQU      416(DX), Y0
+	VMOVSHDUP    128(CX), Y0
+	VPMULDQ      736(BX), Y0, Y0
+	VPADDQ       Y0, Y5, Y5
+	VPSRLQ       $0x1d, Y4, Y0
+	VPADDQ       Y0, Y5, Y5
+	VPAND        608(BX), Y5, Y0
 	VPSLLQ       $0x20, Y0, Y0
 	VPBLENDD     $0x55, 704(DX), Y0, Y0
-	VMOVDQU      448(DX), Y1
+	VMOVSHDUP    160(CX), Y1
+	VPMULDQ      736(BX), Y1, Y1
+	VPADDQ       Y1, Y6, Y6
+	VPSRLQ       $0x1d, Y5, Y1
+	VPADDQ       Y1, Y6, Y6
+	VPAND        608(BX), Y6, Y1
 	VPSLLQ       $0x20, Y1, Y1
 	VPBLENDD     $0x55, 736(DX), Y1, Y1
 	VPUNPCKLQDQ  Y1, Y0, Y2
@@ -7551,10 +4403,20 @@ next:
 	VPUNPCKHQDQ  Y1, Y0, Y0
 	VMOVDQU      X0, 104(AX)
 	VEXTRACTI128 $0x01, Y0, 248(AX)
-	VMOVDQU      480(DX), Y0
+	VMOVSHDUP    192(CX), Y0
+	VPMULDQ      736(BX), Y0, Y0
+	VPADDQ       Y0, Y7, Y7
+	VPSRLQ       $0x1d, Y6, Y0
+	VPADDQ       Y0, Y7, Y7
+	VPAND        608(BX), Y7, Y0
 	VPSLLQ       $0x20, Y0, Y0
 	VPBLENDD     $0x55, 768(DX), Y0, Y0
-	VMOVDQU      512(DX), Y1
+	VMOVSHDUP    224(CX), Y1
+	VPMULDQ      736(BX), Y1, Y1
+	VPADDQ       Y1, Y8, Y8
+	VPSRLQ       $0x1d, Y7, Y1
+	VPADDQ       Y1, Y8, Y8
+	VPAND        608(BX), Y8, Y1
 	VPSLLQ       $0x20, Y1, Y1
 	VPBLENDD     $0x55, 800(DX), Y1, Y1
 	VPUNPCKLQDQ  Y1, Y0, Y2
@@ -7563,7 +4425,9 @@ next:
 	VPUNPCKHQDQ  Y1, Y0, Y0
 	VMOVDQU      X0, 120(AX)
 	VEXTRACTI128 $0x01, Y0, 264(AX)
-	VMOVDQU      544(DX), Y0
+	VPSRLQ       $0x1d, Y8, Y0
+	VMOVSHDUP    256(CX), Y2
+	VPSUBD       Y2, Y0, Y0
 	VPSLLQ       $0x20, Y0, Y0
 	VPBLENDD     $0x55, 832(DX), Y0, Y0
 	VPUNPCKLQDQ  Y0, Y1, Y2

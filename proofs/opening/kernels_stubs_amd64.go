@@ -16,20 +16,8 @@ func ifmaDivisors(kept *uint64, product *uint64, inputs *uint64, sums *uint64, p
 //go:noescape
 func ifmaSums(out *uint64, kept *uint64, inverse *uint64, constants *uint64, groups uint64)
 
-// avx512Divisors reads groups of 8 pairs of points and multiplies the product in scratch
-// by the difference of their abscissas. It reads sixteen pairs beyond the last group.
-//
-//go:noescape
-func avx512Divisors(kept *uint64, scratch *uint64, inputs *uint64, sums *uint64, pairs *uint32, groups uint64)
-
-// avx512Sums writes the sums of the pairs, from the last group on, to which out and kept point.
-// The product in scratch must have been inverted.
-//
-//go:noescape
-func avx512Sums(out *uint64, kept *uint64, scratch *uint64, groups uint64)
-
-// avx2Divisors reads groups of 4 pairs of points and multiplies the product in scratch
-// by the difference of their abscissas. It reads sixteen pairs beyond the last group.
+// avx2Divisors reads groups of four pairs of points and multiplies the product in scratch by
+// the difference of their abscissas. It reads twenty pairs beyond the last group.
 //
 //go:noescape
 func avx2Divisors(kept *uint64, scratch *uint64, inputs *uint64, sums *uint64, pairs *uint32, groups uint64)

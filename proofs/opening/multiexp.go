@@ -55,7 +55,7 @@ func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.
 	return plainPoints(points).multiExp(scalars, workers)
 }
 
-// plainPoints leaves the points as they are, which costs nothing and avoids the narrow kernels.
+// plainPoints leaves the points as they are, which costs nothing and avoids the AVX2 kernels.
 func plainPoints(points []bn254.G1Affine) fixedPoints {
 	return fixedPoints{points, func() arithmetic { return newAffineArithmetic(points) }}
 }

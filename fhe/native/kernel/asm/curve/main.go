@@ -1,5 +1,5 @@
-// Command curve generates the assembly kernels that add points of BN254's G1, for AVX-512 IFMA, and
-// with narrow limbs for other AVX-512 and for AVX2: run go generate in package proofs/opening.
+// Command curve generates the assembly kernels that add points of BN254's G1, for AVX-512 IFMA and
+// for AVX2: run go generate in package proofs/opening.
 //
 // The sum of two affine points takes the slope of the line through them, and so a division. Many
 // sums share one: the first kernel multiplies all divisors, lane by lane, Go inverts the products,
@@ -21,10 +21,8 @@ func main() {
 	ifmaDivisors()
 	ifmaSums()
 	constants := narrowConstants()
-	for _, w := range []width{avx512, avx2} {
-		narrowDivisors(w, constants)
-		narrowSums(w, constants)
-	}
+	avx2Divisors(constants)
+	avx2Sums(constants)
 	Generate()
 }
 

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// avx2Lanes and avx512Lanes are how many pairs the two sets of narrow kernels add at a time.
-	avx2Lanes, avx512Lanes = 4, 8
+	// avx2Lanes is how many pairs the AVX2 kernels add at a time.
+	avx2Lanes = 4
 	// The kernels hold a field element times 2^261, in narrowLimbs limbs of narrowBits bits.
 	narrowLimbs, narrowBits = 9, 29
 	narrowMask              = 1<<narrowBits - 1
@@ -17,7 +17,7 @@ const (
 	narrowShift = narrowLimbs*narrowBits - 64*fp.Limbs
 )
 
-// narrow is a field element for the narrow kernels, the lowest limb first. The highest limb has a
+// narrow is a field element for the AVX2 kernels, the lowest limb first. The highest limb has a
 // sign, and the value lies between -p/8 and 5p/4; the kernels' generator checks that their results
 // do.
 type narrow [narrowLimbs]int32
@@ -85,77 +85,70 @@ func limbPointsOf(points []bn254.G1Affine) []limbPoint {
 	return out
 }
 
-// invertLanes replaces a vector of numbers by their inverses, and reports whether all have one. The
-// numbers are given limb by limb, and a limb is the low half of its word.
-func invertLanes(limbs []uint64) bool {
-	var room [avx512Lanes]fp.Element
-	list := room[:len(limbs)/narrowLimbs]
+// four is four numbers, limb by limb. A limb is the low half of its word.
+type four [narrowLimbs][avx2Lanes]uint64
+
+// invert replaces the numbers by their inverses, and reports whether all have one.
+func (f *four) invert() bool {
+	var list [avx2Lanes]fp.Element
 	for lane := range list {
 		var n narrow
 		for i := range n {
-			n[i] = int32(limbs[i*len(list)+lane])
+			n[i] = int32(f[i][lane])
 		}
 		list[lane] = n.element()
 	}
-	if slices.Contains(list, fp.Element{}) {
+	if slices.Contains(list[:], fp.Element{}) {
 		return false
 	}
-
-	for lane, inverse := range fp.BatchInvert(list) {
+	for lane, inverse := range fp.BatchInvert(list[:]) {
 		for i, limb := range narrowOf(inverse) {
-			limbs[i*len(list)+lane] = uint64(limb)
+			f[i][lane] = uint64(limb)
 		}
 	}
 	return true
 }
+
+// fourPairs is the state that the first kernel leaves for the second.
+type fourPairs struct{ first, difference, numerator four } //nolint:unused // the kernels use them
+
+// limbScratch has the running product of the divisors and the second kernel's temporaries.
+type limbScratch struct{ product, slope, abscissa four } //nolint:unused // the kernels use them
 
 // limbMemory is the working memory of the kernels. It is large enough to be allocated on a page
 // boundary, so that no vector crosses a cache line.
 type limbMemory struct {
-	// scratch has three vectors of numbers: the running product of the divisors, and the second
-	// kernel's temporaries.
-	scratch [3 * narrowLimbs * avx512Lanes]uint64
-	// kept has the three numbers that the first kernel leaves for the second, for each pair.
-	kept [additionsMax][3 * narrowLimbs]uint64
+	scratch limbScratch
+	kept    [additionsMax / avx2Lanes]fourPairs
 }
 
-// narrowArithmetic adds points with AVX2, or with AVX-512 on processors without IFMA. They stay in
-// limbs from one addition to the next.
-type narrowArithmetic struct {
+// avx2Arithmetic adds points with AVX2. They stay in limbs from one addition to the next.
+type avx2Arithmetic struct {
 	pointLists[limbPoint]
 
-	lanes  int
 	memory *limbMemory
 }
 
-func newNarrowArithmetic(inputs []limbPoint, lanes int) *narrowArithmetic {
-	return &narrowArithmetic{pointLists[limbPoint]{inputs: inputs}, lanes, new(limbMemory)}
+func newAVX2Arithmetic(inputs []limbPoint) *avx2Arithmetic {
+	return &avx2Arithmetic{pointLists[limbPoint]{inputs: inputs}, new(limbMemory)}
 }
 
-func (a *narrowArithmetic) add(at int, pairs []pair) bool {
-	divisors, sums := avx2Divisors, avx2Sums
-	if a.lanes == avx512Lanes {
-		divisors, sums = avx512Divisors, avx512Sums
-	}
-	groups := padPairs(pairs, a.lanes)
-	kept, out := a.memory.kept[:groups*a.lanes], a.sums[at:][:groups*a.lanes]
-
-	product := a.memory.scratch[:narrowLimbs*a.lanes]
-	clear(product)
-	for lane := range a.lanes {
-		product[lane] = 1 // any factor but 0 cancels
-	}
-	divisors(&kept[0][0], &product[0], &a.inputs[0][0], &a.sums[0][0], &pairs[0].first, uint64(groups))
-	if !invertLanes(product) {
+func (a *avx2Arithmetic) add(at int, pairs []pair) bool {
+	groups := padPairs(pairs, avx2Lanes)
+	kept, out := a.memory.kept[:groups], a.sums[at:][:groups*avx2Lanes]
+	product := &a.memory.scratch.product
+	*product = four{{1, 1, 1, 1}} // any factor but 0 cancels
+	avx2Divisors(&kept[0].first[0][0], &product[0][0], &a.inputs[0][0], &a.sums[0][0],
+		&pairs[0].first, uint64(groups))
+	if !product.invert() {
 		return false
 	}
-
-	last := len(out) - a.lanes
-	sums(&out[last][0], &kept[last][0], &product[0], uint64(groups))
+	avx2Sums(&out[len(out)-avx2Lanes][0], &kept[groups-1].first[0][0], &product[0][0],
+		uint64(groups))
 	return true
 }
 
-func (a *narrowArithmetic) point(at place) bn254.G1Affine {
+func (a *avx2Arithmetic) point(at place) bn254.G1Affine {
 	x, y := a.at(at).split()
 	p := bn254.G1Affine{X: x.element(), Y: y.element()}
 	if at&placeNegated != 0 {
@@ -164,6 +157,6 @@ func (a *narrowArithmetic) point(at place) bn254.G1Affine {
 	return p
 }
 
-func (a *narrowArithmetic) setSum(index int, p *bn254.G1Affine) {
+func (a *avx2Arithmetic) setSum(index int, p *bn254.G1Affine) {
 	a.sums[index] = joinLimbs(narrowOf(p.X), narrowOf(p.Y))
 }

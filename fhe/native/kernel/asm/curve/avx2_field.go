@@ -8,57 +8,18 @@ import (
 	. "github.com/mmcloughlin/avo/operand"
 )
 
-// The narrow kernels hold numbers side by side, each in nine signed limbs of 29 bits and in
+// The AVX2 kernels hold four numbers side by side, each in nine signed limbs of 29 bits and in
 // Montgomery form for 2^261. A limb is the low half of a word: VPMULDQ ignores the high half.
 const (
+	narrowLanes = 4
 	narrowLimbs = 9
 	narrowTop   = narrowLimbs - 1
 	narrowBits  = 29
 	narrowBase  = 1 << narrowBits
 	narrowMask  = narrowBase - 1
+	limbBytes   = 8 * narrowLanes
+	narrowBytes = narrowLimbs * limbBytes
 )
-
-// width is the number of words in a vector, which selects the instruction set.
-type width int
-
-const (
-	avx2   width = 4
-	avx512 width = 8
-)
-
-func (w width) String() string {
-	if w == avx512 {
-		return "avx512"
-	}
-	return "avx2"
-}
-
-// limbBytes is the size of a vector, and numberBytes that of all limbs.
-func (w width) limbBytes() int   { return 8 * int(w) }
-func (w width) numberBytes() int { return narrowLimbs * w.limbBytes() }
-
-func (w width) vector() vector {
-	if w == avx512 {
-		return ZMM()
-	}
-	return YMM()
-}
-
-func (w width) move(from, to Op) {
-	if w == avx512 {
-		VMOVDQU64(from, to)
-		return
-	}
-	VMOVDQU(from, to)
-}
-
-func (w width) and(a, b, to Op) {
-	if w == avx512 {
-		VPANDQ(a, b, to)
-		return
-	}
-	VPAND(a, b, to)
-}
 
 // The indexes of the constants, each of which fills a vector.
 const (
@@ -113,60 +74,48 @@ func narrowValues() (values [narrowConstantCount]uint64) {
 	return values
 }
 
-// narrowField computes modulo p.
-type narrowField struct {
-	width
-
-	values    [narrowConstantCount]uint64
-	constants [narrowConstantCount]Op
-}
-
-// narrowConstants emits the constants, for the widest vectors.
+// narrowConstants emits the constants.
 func narrowConstants() Mem {
-	symbol := GLOBL("narrowConstants", RODATA|NOPTR)
+	symbol := GLOBL("avx2Constants", RODATA|NOPTR)
 	for i, value := range narrowValues() {
-		for lane := range int(avx512) {
-			DATA(i*avx512.limbBytes()+8*lane, U64(value))
+		for lane := range narrowLanes {
+			DATA(i*limbBytes+8*lane, U64(value))
 		}
 	}
 	return symbol
 }
 
-func newNarrowField(w width, symbol Mem) *narrowField {
-	f, base := &narrowField{width: w, values: narrowValues()}, GP64()
+// narrowField computes modulo p with AVX2.
+type narrowField struct {
+	values    [narrowConstantCount]uint64
+	constants [narrowConstantCount]Op
+}
+
+func newNarrowField(symbol Mem) *narrowField {
+	f, base := &narrowField{values: narrowValues()}, GP64()
 	LEAQ(symbol, base)
 	for i := range f.constants {
-		f.constants[i] = Mem{Base: base, Disp: i * avx512.limbBytes()}
+		f.constants[i] = Mem{Base: base, Disp: i * limbBytes}
 	}
 	return f
 }
 
-// stored is a vector of numbers in memory, whose limbs are stride bytes apart.
+// stored is four numbers in memory.
 type stored struct {
 	bounds
-	width
 
-	at     Mem
-	stride int
+	at Mem
 }
 
-// stored returns the numbers at a position in a list of them.
-func (w width) stored(b bounds, list Mem, position int) stored {
-	return stored{b, w, list.Offset(position * w.numberBytes()), w.limbBytes()}
-}
+func (s stored) address(limb int) Mem { return s.at.Offset(limb * limbBytes) }
 
-// four returns four of the numbers, from a lane on.
-func (s stored) four(lane int) stored { return stored{s.bounds, avx2, s.at.Offset(8 * lane), s.stride} }
-
-func (s stored) address(limb int) Mem { return s.at.Offset(limb * s.stride) }
-
-func (s stored) store(limb int, v vector) { s.move(v, s.address(limb)) }
+func (s stored) store(limb int, v vector) { VMOVDQU(v, s.address(limb)) }
 
 // low returns the numbers in the low halves of the words.
 func (s stored) low() streamed {
 	return streamed{s.bounds, func(limb int) vector {
-		v := s.vector()
-		s.move(s.address(limb), v)
+		v := YMM()
+		VMOVDQU(s.address(limb), v)
 		return v
 	}}
 }
@@ -174,13 +123,13 @@ func (s stored) low() streamed {
 // high returns the numbers in the high halves of the words, which have other bounds.
 func (s stored) high(b bounds) streamed {
 	return streamed{b, func(limb int) vector {
-		v := s.vector()
+		v := YMM()
 		VMOVSHDUP(s.address(limb), v)
 		return v
 	}}
 }
 
-// streamed is a vector of numbers whose limbs are brought into a new register when they are needed.
+// streamed is four numbers whose limbs are brought into a new register when they are needed.
 type streamed struct {
 	bounds
 
@@ -251,7 +200,7 @@ func (c *columns) add(k int, x, y term) {
 	x.need("a factor", signed(32))
 	y.need("a factor", signed(32))
 	c.ranges[k] = c.ranges[k].plus(x.times(y.interval))
-	product := c.vector()
+	product := YMM()
 	VPMULDQ(y.Op, x.Op, product)
 	if c.sums[k] != nil {
 		VPADDQ(product, c.sums[k], c.sums[k])
@@ -268,7 +217,7 @@ func (c *columns) add(k int, x, y term) {
 // overflow returns a column without its lowest 29 bits, plus 2^34.
 func (c *columns) overflow(k int) vector {
 	c.ranges[k].need("a column", signed(64))
-	v := c.vector()
+	v := YMM()
 	VPSRLQ(U8(narrowBits), c.sums[k], v)
 	return v
 }
@@ -286,7 +235,7 @@ func (c *columns) fold(k int) {
 		return
 	}
 	c.carry(k)
-	c.and(c.constants[limbMask], c.sums[k], c.sums[k])
+	VPAND(c.constants[limbMask], c.sums[k], c.sums[k])
 	low := term{c.sums[k], interval{0, narrowMask}}
 	for j := range narrowLimbs {
 		c.add(k+1+j, low, c.constant(foldLimbs+j))
@@ -299,17 +248,17 @@ func (c *columns) fold(k int) {
 // modulo 2^29. If a number is to be subtracted, the factor is chosen so that its multiple of p
 // cancels that number's size, which keeps coordinates from growing with every addition.
 func (c *columns) quotient(minus *streamed) term {
-	m := term{c.vector(), interval{0, narrowMask}}
+	m := term{YMM(), interval{0, narrowMask}}
 	VPMULUDQ(c.constants[primeInverse], c.sums[narrowTop], m.Op)
 	c.value = c.value.plus(interval{0, 1})
 	if minus == nil {
-		c.and(c.constants[limbMask], m.Op, m.Op)
+		VPAND(c.constants[limbMask], m.Op, m.Op)
 		return m
 	}
 	least, ratio, top := minus.load(narrowTop), c.constant(topRatio), minus.limb(narrowTop)
 	VPMULDQ(ratio.Op, least, least)
 	VPSUBD(least, m.Op, m.Op)
-	c.and(c.constants[limbMask], m.Op, m.Op)
+	VPAND(c.constants[limbMask], m.Op, m.Op)
 	VPADDD(least, m.Op, m.Op)
 	m.interval = m.plus(top.times(ratio.interval))
 	// The result gains top*ratio/2^29 times p and loses the top limb and the tail.
@@ -333,8 +282,8 @@ func (c *columns) reduce(minus *streamed, out func(limb int, v vector)) {
 			c.add(k, term{minus.load(i), minus.limb(i)}, c.constant(minusOne))
 		}
 		c.carry(k - 1)
-		limb := c.vector()
-		c.and(c.constants[limbMask], c.sums[k], limb)
+		limb := YMM()
+		VPAND(c.constants[limbMask], c.sums[k], limb)
 		out(i, limb)
 	}
 	// The bias of the last overflow lies outside the low half of the word.
