@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 )
 
-// Aim is what a cheating node tries to move. The zero value raises the first value of the first
+// Aim selects the value that a node attacks. The zero value raises the first value of the first
 // output.
 type Aim struct {
 	// Output is an index into the Plan's outputs.

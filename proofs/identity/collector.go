@@ -77,7 +77,8 @@ func (c *Collector) Accelerate(pool *cores.Pool, fast func(q uint64, logN int) (
 // may be called twice. The Collector must not be used any more.
 func (c *Collector) Close() error {
 	s := c.spool
-	if c.spool = nil; s == nil {
+	c.spool = nil
+	if s == nil {
 		return nil
 	}
 	return s.close()

@@ -155,7 +155,7 @@ func (s *search) reconsider(ctx context.Context, unjudged []*candidate) (*trial,
 			return passed, err
 		}
 	}
-	return nil, nil //nolint:nilnil // The closest trial says what can be reached.
+	return nil, nil //nolint:nilnil // The closest trial gives the best accuracy.
 }
 
 // cheapest returns the cheapest layout with a candidate's degrees that passes with less than some

@@ -3,7 +3,7 @@
 // The bound covers [-1, 1] with cells, and takes the smaller of two bounds on each. The first is
 // the distance between the ranges of function and series, which shrinks with the cell's width. The
 // second starts from the errors at the cell's ends, and adds what the two slopes can differ by. It
-// shrinks with the square of the width, which is what makes six digits affordable.
+// shrinks with the square of the width, which keeps six digits affordable.
 //
 // The reference is the function in floats, and that can jump: log(1 - sigmoid(x)) has steps of
 // 0.002 near 30. So the slope is that of the real function, and the second bound adds twice the
