@@ -1,21 +1,15 @@
 package planning
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
-	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/nativerun"
-	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
 const (
@@ -72,39 +66,6 @@ type series struct {
 	Site string `json:"site"`
 }
 
-type step struct {
-	Op     string `json:"op"`
-	A      int    `json:"a"`
-	B      int    `json:"b"`
-	Offset int    `json:"offset"`
-	Count  int    `json:"count"`
-}
-
-// plan returns the candidate for a layout. Unless reveal is set, the planner does not see the
-// secret tables, and the constants are the largest that any such tables could give.
-func (p planner) plan(
-	ctx context.Context, d *description, variant int, l layout, reveal bool,
-) (*candidate, error) {
-	request := maps.Clone(d.publicTables)
-	request["reveal"], request["boost"] = "0", "0"
-	if reveal {
-		maps.Copy(request, d.realTables)
-		request["reveal"] = "1"
-	}
-	if l.Boost {
-		request["boost"] = "1"
-	}
-	request["variant"] = strconv.Itoa(variant)
-	request["gain"] = strconv.Itoa(l.Gain)
-	request["degrees"] = strings.Trim(fmt.Sprint(l.Degrees), "[]")
-
-	response, err := p.ask(ctx, request)
-	if err != nil {
-		return nil, err
-	}
-	return parseCandidate(response, l)
-}
-
 func parseCandidate(response entries, l layout) (*candidate, error) {
 	c := &candidate{layout: l, stored: response["stored"], constants: response["constants"]}
 	if json.Unmarshal([]byte(response["report"]), c) != nil || !c.wellFormed() {
@@ -124,17 +85,14 @@ func parseCandidate(response entries, l layout) (*candidate, error) {
 
 // wellFormed checks every index, so that only the host's own checks remain.
 func (c *candidate) wellFormed() bool {
-	isStep := func(index int) bool { return index >= 0 && index < len(c.Steps) }
-
 	for _, s := range c.Steps {
-		operands := isStep(s.A) && (s.Count > 0 || isStep(s.B))
-		if !operands || s.Op == "input" && s.A >= len(c.Inputs) || s.Op == "matvec" && s.B < 1 {
+		if !s.wellFormed(c) {
 			return false
 		}
 	}
 
 	for _, o := range c.Outputs {
-		if !isStep(o.Register) || o.Bound < 1 || len(o.Errors) > len(c.Series)+1 {
+		if !c.hasStep(o.Register) || o.Bound < 1 || len(o.Errors) > len(c.Series)+1 {
 			return false
 		}
 	}
@@ -201,66 +159,6 @@ func (c *candidate) when() map[string]string {
 		return nil
 	}
 	return c.Arguments
-}
-
-// program records the candidate's Program, as its module would. That saves loading a module for
-// each candidate; the build runs the real one in the end.
-func (c *candidate) program(m *abi.Manifest) (*fhe.Program, error) {
-	r := &replay{candidate: c}
-	program, err := nativerun.Infer(r, abi.Digest{}, m, nil)
-	if errors.Is(r.refusal, brain.ErrnoDepth) || errors.Is(r.refusal, brain.ErrnoLimit) {
-		return nil, fmt.Errorf("%w: %w", fhe.ErrDepth, err)
-	}
-	return program, err
-}
-
-// replay is a Brain whose infer follows a candidate's steps.
-type replay struct {
-	brain.Brain
-
-	candidate *candidate
-	// refusal is the host's, which a failed run reports only as text.
-	refusal error
-}
-
-// Infer implements [brain.Brain].
-func (r *replay) Infer(g *brain.Graph) error {
-	c := r.candidate
-	registers := make([]brain.Vector, len(c.Steps))
-	for i, s := range c.Steps {
-		a := registers[s.A]
-		var b brain.Vector
-		if s.Count > 0 {
-			b = g.Model(c.Tensor, s.Offset, s.Count)
-		} else {
-			b = registers[s.B]
-		}
-
-		switch s.Op {
-		case "input":
-			registers[i] = g.Input(c.Inputs[s.A].Name)
-		case "add", "shift":
-			registers[i] = g.Add(a, b)
-		case "mul":
-			registers[i] = g.Mul(a, b)
-		case "mul_plain":
-			registers[i] = g.MulPlain(a, b)
-		case "dot":
-			registers[i] = g.Dot(a, b)
-		case "matvec":
-			registers[i] = g.MatVec(b, a, s.B, s.Count/s.B)
-		case "chebyshev":
-			registers[i] = g.Chebyshev(a, b, -1, 1, 0)
-		default:
-			return errResponse
-		}
-	}
-
-	for _, o := range c.Outputs {
-		g.Output(o.Name, registers[o.Register])
-	}
-	r.refusal = g.Err()
-	return nil
 }
 
 // sameProgram reports whether two layouts have led to the same steps and constants.

@@ -98,46 +98,6 @@ func encodeInput(
 	return numbers, nil
 }
 
-// Infer implements [brain.Brain]. It replays the stored steps, and does not run the function.
-func (m Module) Infer(g *brain.Graph) error {
-	plan, err := m.plan(g.Call)
-	if err != nil {
-		return err
-	}
-
-	registers := make([]brain.Vector, len(plan.Steps))
-	for i, step := range plan.Steps {
-		var constants brain.Vector
-		if step.Count > 0 {
-			constants = g.Model(tensorName(plan.Tensor), step.Offset, step.Count)
-		}
-
-		switch a := registers[step.A]; step.Op {
-		case lower.Input:
-			registers[i] = g.Input(inputName(step.A))
-		case lower.Add:
-			registers[i] = g.Add(a, registers[step.B])
-		case lower.Mul:
-			registers[i] = g.Mul(a, registers[step.B])
-		case lower.Shift:
-			registers[i] = g.Add(a, constants)
-		case lower.Weigh:
-			registers[i] = g.MulPlain(a, constants)
-		case lower.Dot:
-			registers[i] = g.Dot(a, constants)
-		case lower.MatVec:
-			registers[i] = g.MatVec(constants, a, step.B, step.Count/step.B)
-		case lower.Chebyshev:
-			registers[i] = g.Chebyshev(a, constants, -1, 1, 0)
-		}
-	}
-
-	for i, output := range plan.Outputs {
-		g.Output(outputName(i), registers[output.Register])
-	}
-	return nil
-}
-
 // plan returns the plan for the run's public arguments.
 func (m Module) plan(call *brain.Call) (*lower.Plan, error) {
 	stored := m.Stored()

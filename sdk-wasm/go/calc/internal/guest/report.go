@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
-	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/lower"
 )
 
 // describeBrain returns the JSON of what all variants have in common.
@@ -86,68 +85,4 @@ func defaultText(field *formula.Field) string {
 	default:
 		return "an array of the author's"
 	}
-}
-
-func describeTable(t *formula.Table) string {
-	return object(
-		"file", quote(t.File),
-		"secret", strconv.FormatBool(t.Secret),
-		"min", float(t.Limits.Low),
-		"max", float(t.Limits.High),
-		"numbers", strconv.Itoa(t.Numbers),
-	)
-}
-
-// describePlan returns the JSON of one lowered variant.
-func describePlan(f *formula.Formula, publicValues []string, result *lower.Result) string {
-	var arguments []string
-	for i, field := range f.PublicFields() {
-		arguments = append(arguments, field.Name, quote(publicValues[i]))
-	}
-
-	var inputs []string
-	for i, input := range result.Plan.Inputs {
-		inputs = append(inputs, object(
-			"name", quote(inputName(i)),
-			"length", strconv.Itoa(len(input.Elements)),
-			"bound", strconv.Itoa(result.InputBound),
-		))
-	}
-
-	var outputs []string
-	for i, output := range result.Outputs {
-		outputs = append(outputs, object(
-			"name", quote(outputName(i)),
-			"length", strconv.Itoa(output.Node.Length),
-			"bound", strconv.Itoa(output.Bound),
-			"register", strconv.Itoa(result.Plan.Outputs[i].Register),
-			"site", quote(output.Node.Site.String()),
-			"accuracy", float(output.Node.Accuracy),
-			"unit", float(output.Unit),
-			"errors", array(output.Errors, float),
-			"whole", strconv.FormatBool(output.Whole),
-		))
-	}
-
-	return object(
-		"arguments", object(arguments...),
-		"inputs", array(inputs, verbatim),
-		"outputs", array(outputs, verbatim),
-		"series", array(result.Series, func(site formula.Site) string {
-			return object("site", quote(site.String()))
-		}),
-		"tensor", quote(tensorName(result.Plan.Tensor)),
-		"frac", strconv.Itoa(lower.FractionBits),
-		"steps", array(result.Plan.Steps, describeStep),
-	)
-}
-
-func describeStep(step lower.Step) string {
-	return object(
-		"op", quote(step.Op.String()),
-		"a", strconv.Itoa(step.A),
-		"b", strconv.Itoa(step.B),
-		"offset", strconv.Itoa(step.Offset),
-		"count", strconv.Itoa(step.Count),
-	)
 }
