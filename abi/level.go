@@ -11,7 +11,7 @@ import (
 // after the first release, and no value that was not allowed then. Such a field is left out of the
 // JSON where it is not used, so that older modules stay canonical.
 func (m *Manifest) Level() int {
-	need := m.level()
+	need := max(m.level(), m.vectorsLevel())
 	if m.Task != TaskClassify || m.Answer.Numbers != nil || m.Answer.MaxBytes != 0 ||
 		!m.plainNames() {
 		need = max(need, level.ExtendedManifests)

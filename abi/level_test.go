@@ -151,7 +151,7 @@ func TestArraysAndBooleansNeedLevel8(t *testing.T) {
 
 	refuses(t, map[string]func(*abi.Manifest){
 		"length is 0":            with(abi.Field{Type: abi.FieldArray}),
-		"length is 4097":         with(abi.Field{Type: abi.FieldArray, Length: abi.FieldKeysMax + 1}),
+		"length is 16385":        with(abi.Field{Type: abi.FieldArray, Length: abi.ArrayLengthMax + 1}),
 		"length is allowed only": with(abi.Field{Type: abi.FieldBoolean, Length: 1}),
 		"array, boolean":         with(abi.Field{Type: "bool"}),
 	})

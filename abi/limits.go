@@ -26,8 +26,12 @@ const (
 	NameBytesMax = 64
 	// FieldsMax bounds the fields of a request schema.
 	FieldsMax = 64
-	// FieldKeysMax bounds the keys of one numbers field, and the elements of one array field.
+	// FieldKeysMax bounds the keys of one numbers field, and of one call of "request_numbers".
 	FieldKeysMax = 4096
+	// ArrayLengthMax bounds the elements of one array field.
+	ArrayLengthMax = 16384
+	// AnswerElementsMax bounds the elements of an answer's vectors, all together.
+	AnswerElementsMax = 16384
 	// EnumValuesMax bounds the values of an enum field.
 	EnumValuesMax = 64
 	// PublicCombinationsMax bounds the combinations of public arguments of one module:

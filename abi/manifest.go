@@ -126,7 +126,7 @@ type Field struct {
 	KeysBy string `json:"keys_by,omitempty"`
 	// Keys lists the names that a numbers field may hold.
 	Keys map[string][]string `json:"keys,omitempty"`
-	// Length is the number of elements of an array field; 1 to [FieldKeysMax].
+	// Length is the number of elements of an array field; 1 to [ArrayLengthMax].
 	Length int `json:"length,omitempty"`
 }
 
@@ -275,6 +275,9 @@ type Answer struct {
 	LabelSets map[string][]string `json:"label_sets,omitempty"`
 	// Numbers are the names of the numbers that decode answers. Without them it may answer any.
 	Numbers []string `json:"numbers,omitempty"`
+	// Lengths has the number of elements of each of Numbers that is a vector. Decode answers them in
+	// their order, each under the vector's name.
+	Lengths map[string]int `json:"lengths,omitempty"`
 	// MaxBytes bounds the text that decode answers; 0 means that there is none. A Brain that answers
 	// a text has no labels.
 	MaxBytes int `json:"max_bytes,omitempty"`

@@ -41,6 +41,9 @@ func (m *Manifest) checkAnswer() error {
 				a.Numbers[i])
 		}
 	}
+	if err := m.checkAnswerLengths(); err != nil {
+		return err
+	}
 	if err := m.checkAnswerErrors(); err != nil {
 		return err
 	}

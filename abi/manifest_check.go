@@ -225,8 +225,8 @@ func (m *Manifest) checkFieldType(at string, f Field) error {
 		}
 	case FieldNumber, FieldBoolean:
 	case FieldArray:
-		if f.Length < 1 || f.Length > FieldKeysMax {
-			return manifestError(at+".length", "is %d, outside 1 to %d", f.Length, FieldKeysMax)
+		if f.Length < 1 || f.Length > ArrayLengthMax {
+			return manifestError(at+".length", "is %d, outside 1 to %d", f.Length, ArrayLengthMax)
 		}
 	case FieldEnum:
 		if err := checkLabels(at+".values", f.Values, EnumValuesMax); err != nil || !f.Public {

@@ -127,4 +127,8 @@ const (
 	SummedProofs = 9
 	// BackwardBounds allows the compiler that admits a Plan by the backward walk of its noise.
 	BackwardBounds = 9
+	// LongArrays allows array fields of more than 4,096 elements.
+	LongArrays = 9
+	// VectorAnswers allows answers whose numbers are vectors.
+	VectorAnswers = 9
 )

@@ -17,7 +17,7 @@ const (
 	proseBytesMax     = 4096
 	fieldsMax         = 64
 	categoriesMax     = 64
-	lengthMax         = 4096
+	lengthMax         = 16384
 	numbersMax        = 64
 	labelsMax         = 1024
 )
