@@ -12,7 +12,7 @@ const rangeSteps = 4096
 // Ranges encloses every value for all valid requests, and for all secret tables within their
 // limits. It fails at the first operation that may be undefined.
 func (f *Formula) Ranges() Results {
-	ranges := f.Evaluate(f.Nodes, rangeSteps, func(n *Node) []interval.Interval {
+	ranges := f.Enclose(f.Nodes, rangeSteps, func(n *Node) []interval.Interval {
 		if n.Op == Literal && n.Secret {
 			return slices.Repeat([]interval.Interval{n.Limits}, n.Length)
 		}
@@ -22,7 +22,7 @@ func (f *Formula) Ranges() Results {
 	for _, n := range f.Nodes {
 		for i, r := range ranges[n.ID] {
 			if !r.Finite() {
-				FailAt(n.Site, ranges.whyUndefined(n, i))
+				FailAt(n.Site, ranges.whyUndefined(n, i)+ranges.growthBefore(n))
 			}
 			if n.Op == Require {
 				ranges.checkOverlap(n, i)
@@ -40,7 +40,7 @@ func (f *Formula) Ranges() Results {
 // if they can take a value out of the range that the author has stated, since no client can check
 // that.
 func (f *Formula) TableRanges() Results {
-	ranges := f.Evaluate(f.Nodes, rangeSteps, anyRequest)
+	ranges := f.Enclose(f.Nodes, rangeSteps, anyRequest)
 
 	for _, n := range f.Nodes {
 		if n.Op != Require || !n.Secret {
@@ -81,33 +81,5 @@ func (r Results) checkOverlap(n *Node, i int) {
 	if reach.High < n.Limits.Low || reach.Low > n.Limits.High {
 		FailAt(n.Site, "this value is "+reach.String()+", so it is never between "+
 			interval.Text(n.Limits.Low)+" and "+interval.Text(n.Limits.High)+"; correct the range")
-	}
-}
-
-func (r Results) whyUndefined(n *Node, i int) string {
-	const fix = "; narrow the ranges of the inputs, Clamp the value, or use the result of Require, " +
-		"which refuses such requests; an If does not help, because it computes both options"
-	if !n.Op.Elementwise() {
-		return "this value can exceed the largest 64-bit float" + fix
-	}
-
-	first := r.At(n.Operands[0], i).String()
-	last := r.At(n.Operands[len(n.Operands)-1], i).String()
-	switch {
-	case n.Op == Div && r.At(n.Operands[1], i).Contains(interval.Point(0)):
-		return "the divisor can be " + last + ", which includes 0" + fix
-	case n.Op == Sqrt:
-		return "the argument of Sqrt can be " + first + ", but must not be negative" + fix
-	case n.Op == Log:
-		return "the argument of Log, or the base of an encrypted Pow, can be " + first +
-			", but must be above 0" + fix
-	case n.Op == Pow:
-		return "the base can be " + first + " and the exponent " + last +
-			", and not all these powers are finite" + fix
-	case n.Op == Map:
-		return "the argument of Map can be " + first + ", and the function is not finite in all of " +
-			"that range" + fix
-	default:
-		return "the operand can be " + first + ", and the result can exceed the largest 64-bit float" + fix
 	}
 }

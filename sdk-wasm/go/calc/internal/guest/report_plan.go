@@ -42,8 +42,8 @@ func describePlan(f *formula.Formula, publicValues []string, result *lower.Resul
 		"arguments", object(arguments...),
 		"inputs", array(inputs, verbatim),
 		"outputs", array(outputs, verbatim),
-		"series", array(result.Series, func(site formula.Site) string {
-			return object("site", quote(site.String()))
+		"series", array(result.Series, func(series lower.Series) string {
+			return object("site", quote(series.Site.String()))
 		}),
 		"tensor", quote(tensorName(result.Plan.Tensor)),
 		"frac", strconv.Itoa(lower.FractionBits),

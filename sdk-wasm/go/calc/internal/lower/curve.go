@@ -110,6 +110,26 @@ func (c curve) enclose(argument interval.Interval) interval.Interval {
 	return c.trends[len(c.trends)-1].Value
 }
 
+// hasCorner reports whether the slope of a link jumps, or is unbounded, within a domain.
+func (c curve) hasCorner(domain interval.Interval) bool {
+	c.enclose(domain)
+
+	return slices.ContainsFunc(c.links, func(m *formula.Node) bool {
+		left, right := c.operands(m)
+		switch m.Op {
+		case formula.Abs:
+			return left.Value.Low < 0 && left.Value.High > 0
+		case formula.Max, formula.Min:
+			return left.Value.Low < right.Value.High && right.Value.Low < left.Value.High
+		case formula.Map:
+			return false
+		default:
+			varying := formula.Trend{Value: left.Value, Slope: interval.Point(1)}
+			return !m.Slope(varying, formula.Trend{Value: right.Value}, cellSteps).Slope.Finite()
+		}
+	})
+}
+
 // trend returns the curve's trend for that of its argument.
 func (c curve) trend(argument formula.Trend) formula.Trend {
 	c.trends[c.base.ID] = argument
@@ -163,7 +183,7 @@ func (l *lowering) series(forms []form, function curve) []form {
 	if index := len(l.Series); index < len(l.choices.Degrees) {
 		degree = l.choices.Degrees[index]
 	}
-	l.Series = append(l.Series, l.node.Site)
+	l.Series = append(l.Series, Series{l.node.Site, domain, function.hasCorner(domain)})
 
 	fitted, _ := series.Fit(target.At, degree)
 	bound := fitted.Bound(target)

@@ -35,8 +35,16 @@ type Result struct {
 	// InputBound is the bound of every input.
 	InputBound int
 	Outputs    []Output
-	// Series has the line of each series.
-	Series []formula.Site
+	Series     []Series
+}
+
+// A Series describes a series for the author.
+type Series struct {
+	Site formula.Site
+	// Argument contains the argument of every element, in the author's unit.
+	Argument interval.Interval
+	// Corner reports that the function's slope jumps, or is unbounded, for some such argument.
+	Corner bool
 }
 
 // An Output describes the register of a Decrypt.
@@ -50,6 +58,8 @@ type Output struct {
 	Errors []float64
 	// Whole reports that some elements are whole numbers which vary.
 	Whole bool
+	// Growth names the line at which the range explodes, and is empty if it does not.
+	Growth string
 }
 
 type lowering struct {
@@ -285,7 +295,7 @@ func (l *lowering) output(n *formula.Node) {
 	l.Plan.Outputs = append(l.Plan.Outputs, vector)
 	l.Outputs = append(l.Outputs, Output{
 		Node: n, Bound: int(math.Ceil(r.magnitude())), Unit: unit,
-		Errors: worstDeviation(forms, unit), Whole: whole,
+		Errors: worstDeviation(forms, unit), Whole: whole, Growth: l.ranges.Growth(n),
 	})
 }
 
