@@ -17,7 +17,11 @@ const (
 // which [EvalRequest] checks. The compiler may bootstrap the value here and nowhere else. The error
 // of a bootstrap is proportional to the bound. The node needs a set with [Params.Bootstraps].
 func (b *Builder) Bound(a NodeID, bound int) (NodeID, error) {
-	t, err := b.deepVector(NodeBound, a)
+	if !b.params.Bootstraps() {
+		return 0, fmt.Errorf("%w: %s needs a parameter set for bootstrapping; name ckks-16b in the "+
+			"manifest", ErrType, NodeBound)
+	}
+	t, err := b.slotVector(NodeBound, a)
 	if err != nil {
 		return 0, err
 	}
@@ -44,9 +48,9 @@ type Diagonals struct {
 //	w[i] = sum over k of u_k[i / (n/Blocks)] * v_k[i mod Repeat] * a[(i + Offsets[k]) mod p]
 //
 // for i below n, element j of the result is the sum of the w[i] with i mod r = j. If Repeat is 0,
-// v_k is 1. Offsets lie in [-n, n]. The node needs a set with [Params.Bootstraps].
+// v_k is 1. Offsets lie in [-n, n].
 func (b *Builder) Diagonals(a, table NodeID, shape Diagonals) (NodeID, error) {
-	t, err := b.deepVector(NodeDiagonals, a)
+	t, err := b.slotVector(NodeDiagonals, a)
 	if err != nil {
 		return 0, err
 	}
@@ -121,12 +125,4 @@ func (d Diagonals) apply(a, table []float64) []float64 {
 		w[i&(r-1)] += w[i]
 	}
 	return w[:d.Length]
-}
-
-func (b *Builder) deepVector(op NodeOp, id NodeID) (VectorType, error) {
-	if !b.params.Bootstraps() {
-		return VectorType{}, fmt.Errorf("%w: %s needs a parameter set for bootstrapping; name ckks-16b "+
-			"in the manifest", ErrType, op)
-	}
-	return b.slotVector(op, id)
 }

@@ -62,7 +62,7 @@ func (l *lowerer) shrinks(id fhe.NodeID, f fraction) bool {
 		s.frac -= f.log2()
 
 		return precise(s.usualRoundings(), before)
-	case fhe.NodeMulPlain, fhe.NodeDot, fhe.NodeMatVec, fhe.NodeMatMul:
+	case fhe.NodeMulPlain, fhe.NodeDot, fhe.NodeMatVec, fhe.NodeMatMul, fhe.NodeDiagonals:
 		return true
 	default:
 		return false

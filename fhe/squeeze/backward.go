@@ -20,8 +20,13 @@ func backwardRules() *rules {
 	return r
 }
 
-// PlanLevel returns the lowest cluster level at which nodes admit a Plan by its noise.
+// PlanLevel returns the lowest cluster level at which all nodes make and admit a Plan, beyond what
+// its manifest and its module's imports need.
 func PlanLevel(c *fhe.Compiled) int {
+	one, _ := Version(c.Squeezer).one()
+	if one == VersionDiagonals {
+		return level.Diagonals
+	}
 	if c.Backward {
 		return level.BackwardBounds
 	}
@@ -52,8 +57,11 @@ func BoundNoise(c *fhe.Compiled, opts Options) error {
 		return nil
 	}
 
-	name := VersionBackward
-	if Version(c.Squeezer).IsMany() {
+	name, many := Version(c.Squeezer).one()
+	if name != VersionDiagonals {
+		name = VersionBackward
+	}
+	if many {
 		name = name.Many()
 	}
 	c.Squeezer, c.Backward = string(name), true

@@ -191,7 +191,7 @@ func fitsLanes(prog *fhe.Program, sparse map[fhe.NodeID]bool, w lanes) bool {
 				diagonals += w.count(in) * w.count(n.Type) * min(w.span(in), w.span(n.Type))
 				fewest += min(in.Period(), n.Type.Period())
 			}
-		case fhe.NodeRotate, fhe.NodeSum, fhe.NodeDot, fhe.NodeMatMul:
+		case fhe.NodeRotate, fhe.NodeSum, fhe.NodeDot, fhe.NodeMatMul, fhe.NodeDiagonals:
 			if w.wide(n.Type) || slices.ContainsFunc(n.Operands(), func(a fhe.NodeID) bool {
 				return w.wide(prog.Nodes[a].Type)
 			}) {

@@ -27,12 +27,11 @@ func calcRules() *rules {
 // would tell something about a secret model.
 func (v Version) forManifest(m *abi.Manifest) Version {
 	one, many := v.one()
-	if one == VersionBackward { // The compiler gives that name only where a Plan needs it.
+	if one == VersionBackward || one == VersionDiagonals { // Only the compiler gives these names.
 		one = Version6
 	}
 
-	general := one == "" || slices.Contains(Versions(), one)
-	if general && m.Answer.Errors != "" && !m.IsSealed() {
+	if one.isGeneral() && m.Answer.Errors != "" && !m.IsSealed() {
 		one = VersionCalc
 	}
 
@@ -65,7 +64,7 @@ func frugalPlan(
 	tooLarge := err == nil && !best.constantsFit()
 
 	rules := *passes.rules
-	rules.frugal = false
+	rules.frugal, rules.sharesSums = false, rules.diagonals
 	passes.rules = &rules
 
 	usual, failed := planWithKeys(prog, model, passes, bounds, keysMax)

@@ -78,25 +78,47 @@ func (l *lowerer) deepMatrix(m matrix, frac int, x valueID) valueID {
 	return l.fold(x, m.r*m.batch, period)
 }
 
-// diagonals lowers [fhe.NodeDiagonals].
+// diagonals lowers [fhe.NodeDiagonals]. It keeps diagonals that are zero, so the steps depend only
+// on the offsets.
 func (l *lowerer) diagonals(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error) {
+	d, in, result := n.Diagonals, l.prog.Nodes[n.A].Type, n.Type.Period()
+	period, repeat := max(in.Period(), result), max(d.Repeat, 1)
+	deep := l.prog.Params.Bootstraps()
+	if !deep { // a linearMap counts its own reads
+		l.reads += len(d.Offsets) * (period*l.places + d.Repeat)
+	}
+	if l.reads > constantReadsMax {
+		return nil, errConstantReads()
+	}
+
 	t, err := l.diagonalTables(id, n)
 	if err != nil {
 		return nil, err
 	}
-	d, result := n.Diagonals, n.Type.Period()
-	period, repeat := max(l.period(n.A), result), max(d.Repeat, 1)
-	size := ceilLog2(period / d.Blocks)
-	x = l.apply(l.linearMap(d.Offsets, period, func(k, turn int) int {
+
+	// The operand's padding is zero but for its noise, which a zero weight removes as well.
+	size, operandMask, used := ceilLog2(period/d.Blocks), in.Period()-1, in.Length
+	if deep {
+		used = in.Period()
+	}
+	diagonal := func(k, turn int) int {
 		u, v, values := t.blocks[k*d.Blocks:], t.repeats[k*repeat:], make([]int64, period)
 		for i := range values {
-			if i&(result-1) < d.Length {
+			if i&(result-1) < d.Length && (i+d.Offsets[k])&operandMask < used {
 				values[(i+turn)&(period-1)] = mulShift(u[i>>size], v[i&(repeat-1)], t.shift)
 			}
 		}
-		return l.graph.constant(fhe.ArrangeSlots, period, values, t.frac)
-	}), x)
-	return []valueID{l.fold(x, result, period)}, nil
+		return l.graph.constant(fhe.ArrangeSlots, period*l.places, repeated(values, l.places), t.frac)
+	}
+
+	if deep {
+		x = l.apply(l.linearMap(d.Offsets, period, diagonal), x)
+		return []valueID{l.fold(x, result, period)}, nil
+	}
+
+	s := l.stencilOf(id)
+	steps := l.products(id, x, s.split, s.signed(d.Offsets), l.places, diagonal)
+	return l.finish(id, rotatedSum{steps, result * l.places, period * l.places, l.late[id]}), nil
 }
 
 // diagonalTables are the two factors of a node's diagonals. A product divided by 2^shift has at

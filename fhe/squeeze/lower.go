@@ -93,6 +93,8 @@ type lowerer struct {
 	sums map[fhe.NodeID]rotatedSum
 	// halfOf has the series that were evaluated in pairs.
 	halfOf map[fhe.NodeID]pairHalf
+	// stencils has the arrangement of the diagonals of each vector.
+	stencils map[fhe.NodeID]*stencil
 	folds
 	// bootstraps marks the bound nodes that bootstrap. The other fields cache the rotations of each
 	// period, and the bootstrap's matrices.
@@ -117,6 +119,7 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 		halves: make(map[valueID]halves), routers: make(map[int]*router),
 		sums: make(map[fhe.NodeID]rotatedSum), halfOf: make(map[fhe.NodeID]pairHalf),
 	}
+	l.stencils = findStencils(prog, l.same)
 	if prog.Params.Bootstraps() {
 		l.graph.floor = fhe.BootstrapFloor
 	}

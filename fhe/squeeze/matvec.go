@@ -87,23 +87,31 @@ func (l *lowerer) matVec(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error
 	if l.prog.Params.Bootstraps() {
 		return []valueID{l.deepMatrix(m, frac, x)}, nil
 	}
-	g := l.graph
 	diagonals := m.diagonals()
 	baby := l.matrixSplit(id, diagonals, m.count())
-	var steps []giantStep
-	for len(diagonals) > 0 && g.err == nil {
-		step := giantStep{by: diagonals[0] - diagonals[0]%baby}
-		for len(diagonals) > 0 && diagonals[0] < step.by+baby {
-			d := diagonals[0]
-			diagonals = diagonals[1:]
-			diagonal := m.diagonal(d, step.by)
-			k := g.constant(fhe.ArrangeSlots, len(diagonal), diagonal, frac)
-			step.sum.add(g, l.term(id, g.rotated(x, (d-step.by)*m.batch), k))
-		}
-		step.by *= m.batch
-		steps = append(steps, step)
-	}
+	steps := l.products(id, x, split{baby, m.c}, diagonals, m.batch, func(k, turn int) int {
+		values := m.diagonal(diagonals[k], turn)
+		return l.graph.constant(fhe.ArrangeSlots, len(values), values, frac)
+	})
 	return l.finish(id, rotatedSum{steps, m.r * m.batch, max(m.r, m.c) * m.batch, l.late[id]}), nil
+}
+
+// products multiplies the baby steps of x by the diagonals with these offsets, and returns the sum
+// of each giant step, ascending. An element takes batch slots. diagonal interns the constant for
+// offset k, rotated to the right by turn elements.
+func (l *lowerer) products(
+	id fhe.NodeID, x valueID, s split, offsets []int, batch int, diagonal func(k, turn int) int,
+) []giantStep {
+	g := l.graph
+
+	var steps []giantStep
+	for k := 0; k < len(offsets) && g.err == nil; k++ {
+		baby, giant := s.steps(offsets[k])
+		konst := diagonal(k, giant)
+		steps = addAt(g, steps, giant*batch, l.term(id, g.rotated(x, baby*batch), konst))
+	}
+
+	return steps
 }
 
 // diagonals returns the numbers of those that are not zero, ascending; at least one.
@@ -129,30 +137,59 @@ func (m matrix) diagonals() []int {
 	return out
 }
 
-// giantStep is a sum of diagonals that is turned left.
+// giantStep is a sum of diagonals that is turned left, or right if by is negative.
 type giantStep struct {
 	by  int
 	sum partial
 }
 
-// giantSteps turns every sum and adds them up. With [PassKeys] the last one is turned by what
-// it is ahead of the one before, added to that, and so on: as many rotations, but all by the
-// same distance, which is one key.
-func (l *lowerer) giantSteps(steps []giantStep) valueID {
+// addAt adds a value to the giant step with that distance, and keeps the steps ascending.
+func addAt(g *graph, steps []giantStep, by int, v valueID) []giantStep {
+	at, found := slices.BinarySearchFunc(steps, by, func(s giantStep, by int) int {
+		return s.by - by
+	})
+	if !found {
+		steps = slices.Insert(steps, at, giantStep{by: by})
+	}
+	steps[at].sum.add(g, v)
+
+	return steps
+}
+
+// giantSteps turns every sum of that period and adds them up. With [PassKeys] the last one is
+// turned by what it is ahead of the one before, added to that, and so on: as many rotations, but
+// all by the same distance, which is one key. The steps to the right form a second such chain.
+func (l *lowerer) giantSteps(steps []giantStep, period int) valueID {
 	g := l.graph
 	var total partial
 	if !l.passes.has(PassKeys) {
 		for _, s := range steps {
-			total.add(g, g.rotated(s.sum.v, s.by))
+			total.add(g, g.rotated(s.sum.v, s.by&(period-1)))
 		}
 		return total.v
 	}
-	for i, s := range slices.Backward(steps) {
-		total.add(g, s.sum.v)
-		if i > 0 {
-			total.v = g.rotated(total.v, s.by-steps[i-1].by)
+
+	var left, right []giantStep
+	for _, s := range steps {
+		if s.by < 0 {
+			right = append(right, s)
 		} else {
-			total.v = g.rotated(total.v, s.by)
+			left = append(left, s)
+		}
+	}
+	slices.Reverse(left)
+
+	for _, chain := range [][]giantStep{left, right} {
+		var sum partial
+		for i, s := range chain {
+			if i+1 < len(chain) {
+				s.by -= chain[i+1].by
+			}
+			sum.add(g, s.sum.v)
+			sum.v = g.rotated(sum.v, s.by&(period-1))
+		}
+		if sum.some {
+			total.add(g, sum.v)
 		}
 	}
 	return total.v

@@ -28,7 +28,7 @@ func (l *lowerer) term(id fhe.NodeID, x valueID, konst int) valueID {
 		v.konst, v.pending = konst, 1
 
 		return l.graph.add(v)
-	case l.passes.frugal && l.passes.has(PassRescale):
+	case (l.passes.frugal || l.passes.diagonals) && l.passes.has(PassRescale):
 		return l.graph.scaledAlone(x, konst)
 	default:
 		return l.graph.scaled(x, konst)
@@ -38,9 +38,9 @@ func (l *lowerer) term(id fhe.NodeID, x valueID, konst int) valueID {
 // finish adds the missing steps of a node's sum.
 func (l *lowerer) finish(id fhe.NodeID, s rotatedSum) []valueID {
 	g := l.graph
-	x, period := l.giantSteps(s.giants), s.period
+	x, period := l.giantSteps(s.giants, s.period), s.period
 
-	if l.passes.frugal && l.passes.has(PassSplit) {
+	if l.passes.sharesSums && l.passes.has(PassSplit) {
 		l.sums[id] = s
 
 		for l.passes.has(PassHoist) && l.ahead[id] >= hoistedFoldLevel && period >= 4*s.step {
@@ -70,14 +70,7 @@ func (l *lowerer) joinSums(n fhe.Node) (rotatedSum, bool) {
 
 	a.giants = slices.Clone(a.giants)
 	for _, giant := range b.giants {
-		at, found := slices.BinarySearchFunc(a.giants, giant.by, func(s giantStep, by int) int {
-			return s.by - by
-		})
-		if found {
-			a.giants[at].sum.add(l.graph, giant.sum.v)
-		} else {
-			a.giants = slices.Insert(a.giants, at, giant)
-		}
+		a.giants = addAt(l.graph, a.giants, giant.by, giant.sum.v)
 	}
 
 	return a, true

@@ -1,6 +1,7 @@
 package squeeze
 
 import (
+	"math"
 	"math/bits"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -13,7 +14,7 @@ import (
 // share their baby steps.
 func (l *lowerer) matrixSplit(id fhe.NodeID, diagonals []int, count int) int {
 	n := l.prog.Nodes[id]
-	fixed := 1 << ((ceilLog2(count) + 1) / 2)
+	fixed := baselineBabies(count)
 	if !l.passes.has(PassSplit) {
 		return fixed
 	}
@@ -27,36 +28,74 @@ func (l *lowerer) matrixSplit(id fhe.NodeID, diagonals []int, count int) int {
 			sharing++
 		}
 	}
-	best, bestCost := fixed, l.splitCost(id, diagonals, fixed, sharing)
+	sizes := append([]int{fixed}, babyCounts(count)...)
+	return l.cheapestSplit(id, sizes, count, [][]int{diagonals}, sharing).size
+}
+
+// baselineBabies returns the baseline's number of baby steps for count diagonals.
+func baselineBabies(count int) int { return 1 << ((ceilLog2(count) + 1) / 2) }
+
+// A split divides the offsets of diagonals into baby steps below size, and giant steps that are
+// multiples of it. The vector repeats after period elements.
+type split struct{ size, period int }
+
+// steps returns the two steps of an offset, which may be negative.
+func (s split) steps(offset int) (baby, giant int) {
+	baby = (offset%s.size + s.size) % s.size
+
+	return baby, (offset - baby) % s.period
+}
+
+// babyCounts returns the numbers of baby steps that are tried for count diagonals.
+func babyCounts(count int) []int {
+	var counts []int
 	for size := 1; size <= count; size *= 2 {
-		for _, baby := range []int{size, size + size/2} {
-			if l.baby > 0 && baby > l.baby {
-				continue
-			}
-			if c := l.splitCost(id, diagonals, baby, sharing); c < bestCost {
-				best, bestCost = baby, c
-			}
+		counts = append(counts, size, size+size/2)
+	}
+
+	return counts
+}
+
+// cheapestSplit returns the first of the cheapest splits for several maps of one vector. Each has
+// ascending offsets, and stands for sharing maps.
+func (l *lowerer) cheapestSplit(
+	id fhe.NodeID, sizes []int, period int, maps [][]int, sharing int64,
+) split {
+	best, bestCost := split{1, period}, int64(math.MaxInt64)
+	for _, size := range sizes {
+		s := split{size, period}
+		babies, giants := s.rotations(maps)
+		if l.baby > 0 && size > l.baby && (!l.passes.diagonals || babies >= int64(l.baby)) {
+			continue
+		}
+		if c := l.splitCost(id, babies, sharing*giants); c < bestCost {
+			best, bestCost = s, c
 		}
 	}
 	return best
 }
 
-// splitCost returns the work of the rotations for a number of baby steps, sharing times.
-func (l *lowerer) splitCost(id fhe.NodeID, diagonals []int, baby int, sharing int64) int64 {
-	low, high := workAt(l.prog.Params, l.ahead[id]), workAt(l.prog.Params, l.ahead[id]+1)
-	turned := make([]bool, baby)
-	babies, giants := int64(0), int64(0)
-	last := 0
-	for _, d := range diagonals {
-		if b := d % baby; b > 0 && !turned[b] {
-			turned[b] = true
-			babies++
-		}
-		if g := d / baby; g > last {
-			last = g
-			giants++
+// rotations counts the baby steps that the maps share, and the giant steps of each.
+func (s split) rotations(maps [][]int) (babies, giants int64) {
+	turned := map[int]bool{0: true}
+	for _, offsets := range maps {
+		last := 0
+		for _, offset := range offsets {
+			baby, giant := s.steps(offset)
+			turned[baby] = true
+			if giant != 0 && giant != last {
+				last = giant
+				giants++
+			}
 		}
 	}
+
+	return int64(len(turned) - 1), giants
+}
+
+// splitCost returns the work of the rotations of a node's matrices.
+func (l *lowerer) splitCost(id fhe.NodeID, babies, giants int64) int64 {
+	low, high := workAt(l.prog.Params, l.ahead[id]), workAt(l.prog.Params, l.ahead[id]+1)
 	each, once := high.keySwitch(), int64(0)
 	if l.passes.has(PassHoist) && babies > 1 {
 		each, once = high.hoisted(), high.decompose()
@@ -70,7 +109,7 @@ func (l *lowerer) splitCost(id fhe.NodeID, diagonals []int, baby int, sharing in
 		each += keys - high.modDown()
 		giant = high.keySwitch() - high.modDown()/2 + keys
 	}
-	return once + babies*each + sharing*giants*giant
+	return once + babies*each + giants*giant
 }
 
 // polynomialSplit returns the logarithm of the number of baby steps for a series whose result

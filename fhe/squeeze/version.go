@@ -59,12 +59,19 @@ func ProgramLevel(prog *fhe.Program) int {
 
 // For returns the version whose rules v applies to a Program: an older one in place of [Version5]
 // or [Version6] if that accepts the Program. Both make the same Plan, so one compilation is enough.
-// For a Program with a forest, the empty version stands for [VersionForest].
+// For a Program with a forest, the empty version stands for [VersionForest]. A Program may also
+// select [VersionDiagonals].
 func (v Version) For(prog *fhe.Program) Version {
 	if v == "" && hasForest(prog) {
 		return VersionForest
 	}
 	one, many := cmp.Or(v, newest).one()
+	if one == VersionDiagonals {
+		one = Version6
+	}
+	if (one.isGeneral() || one == VersionCalc || one == VersionBackward) && needsDiagonals(prog) {
+		one = VersionDiagonals
+	}
 	if one == Version6 && ProgramLevel(prog) < level.Bootstrapping {
 		one = Version5
 	}
@@ -76,6 +83,9 @@ func (v Version) For(prog *fhe.Program) Version {
 	}
 	return one
 }
+
+// isGeneral reports whether v is one of [Versions], or stands for the newest.
+func (v Version) isGeneral() bool { return v == "" || slices.Contains(Versions(), v) }
 
 // rules are the decisions in which versions differ. A released version keeps its own for ever, and
 // whatever else decides a Plan is the same in all versions.
@@ -110,6 +120,10 @@ type rules struct {
 	precise bool
 	// frugal selects the further rules of [VersionCalc].
 	frugal bool
+	// diagonals is set for the Programs that select [VersionDiagonals].
+	diagonals bool
+	// sharesSums lets maps that are added share their rotations, see [lowerer.joinSums].
+	sharesSums bool
 }
 
 // all returns the rules of every version, newest first.
@@ -170,7 +184,7 @@ func (v Version) rules() (*rules, error) {
 		return forestRules(), nil
 	}
 	one, many := v.one()
-	list := append(all(), calcRules(), backwardRules())
+	list := append(all(), calcRules(), backwardRules(), diagonalsRules())
 	i := slices.IndexFunc(list, func(r *rules) bool { return r.version == one })
 	if i < 0 {
 		return nil, fmt.Errorf("%w: %.80q; this binary supports %v", ErrVersion, v, Versions())
@@ -192,6 +206,10 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 		return nil, err
 	}
 	need := ProgramLevel(prog)
+	r.diagonals = needsDiagonals(prog)
+	if r.diagonals {
+		r.level, r.lossy = level.Diagonals, nil
+	}
 	if need > r.level {
 		feature := "the node curves"
 		if ParamsLevel(prog.Params) > r.level {
@@ -204,6 +222,7 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 		r.lossy = nil
 	}
 	r.frugal = r.frugal && need == 0 && isShort(prog)
+	r.sharesSums = r.frugal || r.diagonals && !r.block && isShort(prog)
 	return r, nil
 }
 
@@ -213,7 +232,7 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 func firstMaker(made *fhe.Plan, prog *fhe.Program, model fhe.Model, opts Options) Version {
 	maker := opts.Version.For(prog)
 	one, many := maker.one()
-	if maker == VersionBlock || maker.forForests() || one == VersionCalc {
+	if maker == VersionBlock || maker.forForests() || one == VersionCalc || one == VersionDiagonals {
 		return maker
 	}
 	text := made.Text()

@@ -131,4 +131,6 @@ const (
 	LongArrays = 9
 	// VectorAnswers allows answers whose numbers are vectors.
 	VectorAnswers = 9
+	// Diagonals allows the host function "diagonals" in parameter sets without bootstrapping.
+	Diagonals = 9
 )
