@@ -67,6 +67,32 @@ func Operations() []Operation {
 			func(x, y v, c f) v { return calc.If(x.SmoothAbove(y, c), y, c) },
 			func(x, y, c f) f { return c + (y-c)*(1+math.Erf(2.19*(x-y)/c))/2 },
 		},
+		{
+			func(x, _ v, c f) v { return x.Mul(c).Sin() },
+			func(x, _, c f) f { return math.Cos(math.Pi/2 - c*x) },
+		},
+		{
+			func(x, y v, _ f) v { return x.Sub(y).Cos() },
+			func(x, y, _ f) f { return math.Cos(x)*math.Cos(y) + math.Sin(x)*math.Sin(y) },
+		},
+		{
+			func(x, _ v, c f) v { return x.Div(c).Clamp(-1, 1).Asin() },
+			func(x, _, c f) f { return math.Asin(min(max(x/c, -1), 1)) },
+		},
+		{
+			func(x, _ v, _ f) v { return x.Sin().Mul(0.9).Acos() },
+			func(x, _, _ f) f { return math.Acos(0.9 * math.Sin(x)) },
+		},
+		{func(x, _ v, c f) v { return x.Div(c).Atan() }, func(x, _, c f) f { return math.Atan2(x, c) }},
+		{func(x, _ v, _ f) v { return x.Tanh() }, func(x, _, _ f) f { return 1 - 2/(1+math.Exp(2*x)) }},
+		{
+			func(x, _ v, _ f) v { return x.NormalCDF() },
+			func(x, _, _ f) f { return (1 + math.Erf(x/math.Sqrt2)) / 2 },
+		},
+		{
+			func(x, _ v, _ f) v { return x.Cos().Mul(0.49).Add(0.5).NormalQuantile() },
+			func(x, _, _ f) f { return math.Sqrt2 * math.Erfinv(0.98*math.Cos(x)) },
+		},
 	}
 }
 

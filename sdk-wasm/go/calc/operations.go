@@ -71,6 +71,35 @@ func (v Value) Abs() Value { return v.unary(formula.Abs) }
 // Sigmoid returns 1 / (1 + exp(-v)), the logistic function.
 func (v Value) Sigmoid() Value { return v.unary(formula.Sigmoid) }
 
+// Tanh returns the hyperbolic tangent.
+func (v Value) Tanh() Value { return v.unary(formula.Tanh) }
+
+// Sin returns the sine of an angle in radians. On the node, the range of v should span at most
+// eight turns.
+func (v Value) Sin() Value { return v.unary(formula.Sin) }
+
+// Cos returns the cosine of an angle in radians, with the limit of [Value.Sin].
+func (v Value) Cos() Value { return v.unary(formula.Cos) }
+
+// Asin returns the arcsine, from -π/2 to π/2. The range of v must lie from -1 to 1. That of a sum
+// of products, as in the haversine formula, seems wider, so write v.Clamp(-1, 1).Asin(). On the
+// node it is least accurate near -1 and 1.
+func (v Value) Asin() Value { return v.unary(formula.Asin) }
+
+// Acos returns the arccosine, from 0 to π, with the limits of [Value.Asin].
+func (v Value) Acos() Value { return v.unary(formula.Acos) }
+
+// Atan returns the arctangent, from -π/2 to π/2.
+func (v Value) Atan() Value { return v.unary(formula.Atan) }
+
+// NormalCDF returns the probability that a standard normal variable is at most v, often written Φ
+// or N.
+func (v Value) NormalCDF() Value { return v.unary(formula.NormalCDF) }
+
+// NormalQuantile is the inverse of [Value.NormalCDF], also called the probit. v must be at least
+// 1e-300 and below 1. On the node it is least accurate near 0 and 1.
+func (v Value) NormalQuantile() Value { return v.unary(formula.NormalQuantile) }
+
 // Max returns the larger of v and other. On the node, it is accurate to 0.13 % of the range of
 // their difference at best.
 func (v Value) Max(other any) Value { return v.binary(formula.Max, other) }
@@ -90,7 +119,7 @@ func (v Value) Clamp(low, high float64) Value {
 // Encrypt, the client refuses a request that hits such a spike.
 func (v Value) Map(function func(float64) float64) Value {
 	if function == nil {
-		formula.Fail("the function is nil; pass one such as math.Sin")
+		formula.Fail("the function is nil; pass one such as math.Gamma")
 	}
 	return v.derive(&formula.Node{Op: formula.Map, Function: function})
 }

@@ -50,7 +50,8 @@ func TestRandomFormulasStayWithinTheirError(t *testing.T) {
 				if !(off <= stated+1e-13*(1+math.Abs(want))) {
 					t.Fatalf("formula %d gives %v ± %v for %v and %v, want %v", seed, got, stated, a, b, want)
 				}
-				if i%4 < 2 && stated > 1e-9 {
+				// A bound is not refined beyond seven digits, which the series of a sine soon exceeds.
+				if i%4 < 2 && stated > 1e-7 {
 					closest = max(closest, off/stated)
 				}
 			}
@@ -65,7 +66,7 @@ func TestRandomFormulasStayWithinTheirError(t *testing.T) {
 	median := tightness[len(tightness)/2]
 	t.Logf("%d formulas with series; at the median, the real error is %.2f of the stated one",
 		len(tightness), median)
-	if len(tightness) < formulas/2 || median < 0.3 {
+	if len(tightness) < formulas/3 || median < 0.5 {
 		t.Error("too few formulas were planned, or their errors are overstated")
 	}
 }

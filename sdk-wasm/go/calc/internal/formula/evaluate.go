@@ -141,6 +141,22 @@ func (n *Node) Apply(a, b interval.Interval, steps int) interval.Interval {
 		return a.Rising(math.Round)
 	case Floor:
 		return a.Rising(math.Floor)
+	case Sin:
+		return a.Sin()
+	case Cos:
+		return a.Cos()
+	case Asin:
+		return a.Monotone(asin, within(math.Pi/2))
+	case Acos:
+		return a.Monotone(acos, interval.Interval{High: math.Pi})
+	case Atan:
+		return a.Monotone(math.Atan, within(math.Pi/2))
+	case Tanh:
+		return a.Monotone(math.Tanh, within(1))
+	case NormalCDF:
+		return a.Monotone(normalCDF, interval.Interval{High: 1})
+	case NormalQuantile:
+		return a.Monotone(normalQuantile, within(math.MaxFloat64))
 	default:
 		return a.Sampled(n.Function, steps)
 	}

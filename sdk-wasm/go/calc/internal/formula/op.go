@@ -44,6 +44,14 @@ const (
 	Floor
 	// Map applies the node's Function.
 	Map
+	Sin
+	Cos
+	Asin
+	Acos
+	Atan
+	Tanh
+	NormalCDF
+	NormalQuantile
 )
 
 // Elementwise reports whether each element of the result depends on one element of each operand.

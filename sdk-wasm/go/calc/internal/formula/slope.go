@@ -8,7 +8,7 @@ import (
 
 const (
 	// operationError bounds the rounding of an operation, as a part of its result. It is at least
-	// eight units in the last place, which covers Exp, Log and Erfc.
+	// eight units in the last place, which covers every named function.
 	operationError = 0x1p-49
 	// underflowError bounds it for a result that is too small to have all its digits.
 	underflowError = 0x1p-500
@@ -38,7 +38,8 @@ func (n *Node) Slope(a, b Trend, steps int) Trend {
 	if n.Op == Pow {
 		result.Rounding *= powerGrowth(a.Value, b.Value)
 	}
-	if n.Op == Step { // It scales its operand first.
+	if n.Op == Step || n.Op == NormalCDF || n.Op == Sin || n.Op == Cos {
+		// These first scale their operand, or subtract a multiple of π from it.
 		a.Rounding += roundingOf(a.Value)
 	}
 
@@ -102,14 +103,35 @@ func (n *Node) derivative(a interval.Interval) interval.Interval {
 		return one.Div(a)
 	case Abs:
 		return a.Rising(isNotNegative).Mul(interval.Point(2)).Sub(one)
-	case Sigmoid: // One minus the sigmoid would cancel.
-		return a.Rising(sigmoid).Mul(a.Mul(minusOne).Rising(sigmoid))
+	case Sigmoid:
+		return sigmoidSlope(a)
 	case Step:
 		bell := a.Mul(interval.Point(stepSteepness)).Square().Mul(minusOne).Rising(math.Exp)
 		return bell.Mul(interval.Point(stepSteepness / math.SqrtPi))
+	case Sin:
+		return a.Cos()
+	case Cos:
+		return a.Sin().Mul(minusOne)
+	case Asin:
+		return one.Div(a.Abs().Rising(otherLeg))
+	case Acos:
+		return minusOne.Div(a.Abs().Rising(otherLeg))
+	case Atan:
+		return one.Div(a.Square().Add(one))
+	case Tanh:
+		return sigmoidSlope(a.Add(a)).Mul(interval.Point(4))
+	case NormalCDF:
+		return a.Abs().Rising(normalDensity)
+	case NormalQuantile:
+		return one.Div(outwards(a.Rising(normalQuantile)).Abs().Rising(normalDensity))
 	default: // The operation jumps, or is a Map.
 		return interval.Undefined()
 	}
+}
+
+// sigmoidSlope multiplies by the sigmoid of -a, since one minus the sigmoid would cancel.
+func sigmoidSlope(a interval.Interval) interval.Interval {
+	return a.Rising(sigmoid).Mul(a.Mul(interval.Point(-1)).Rising(sigmoid))
 }
 
 func roundingOf(result interval.Interval) float64 {

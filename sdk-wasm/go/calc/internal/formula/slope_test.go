@@ -12,6 +12,7 @@ import (
 func randomChain(random *rand.Rand) []*Node {
 	binary := []Op{Add, Sub, Mul, Div, Pow, Max, Min}
 	unary := []Op{Square, Sqrt, Exp, Log, Abs, Sigmoid, Step}
+	unary = append(unary, Sin, Cos, Asin, Acos, Atan, Tanh, NormalCDF, NormalQuantile)
 
 	nodes := []*Node{
 		{Op: Input},

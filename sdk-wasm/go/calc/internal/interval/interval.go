@@ -118,7 +118,7 @@ func (a Interval) Pow(b Interval) Interval {
 	return result
 }
 
-// Rising returns f(a) for a function that never falls.
+// Rising returns f(a) for a function that never falls, or never rises.
 func (a Interval) Rising(f func(float64) float64) Interval {
 	low := f(a.Low)
 	if a.IsPoint() {
