@@ -16,12 +16,24 @@ type step struct {
 	B      int    `json:"b"`
 	Offset int    `json:"offset"`
 	Count  int    `json:"count"`
+	// Offsets are those of the operation "diagonals".
+	Offsets []int `json:"offsets"`
 }
 
 // wellFormed checks the indices of a candidate's step.
 func (s step) wellFormed(c *candidate) bool {
 	operands := c.hasStep(s.A) && (s.Count > 0 || c.hasStep(s.B))
-	return operands && (s.Op != "input" || s.A < len(c.Inputs)) && (s.Op != "matvec" || s.B > 0)
+
+	switch s.Op {
+	case "input":
+		return operands && s.A < len(c.Inputs)
+	case "matvec":
+		return operands && s.B > 0
+	case "diagonals":
+		return operands && len(s.Offsets) > 0
+	default:
+		return operands
+	}
 }
 
 func (c *candidate) hasStep(index int) bool { return index >= 0 && index < len(c.Steps) }
@@ -66,12 +78,16 @@ func (r *replay) Infer(g *brain.Graph) error {
 			registers[i] = g.Add(a, b)
 		case "mul":
 			registers[i] = g.Mul(a, b)
+		case "sum":
+			registers[i] = g.Sum(a)
 		case "mul_plain":
 			registers[i] = g.MulPlain(a, b)
 		case "dot":
 			registers[i] = g.Dot(a, b)
 		case "matvec":
 			registers[i] = g.MatVec(b, a, s.B, s.Count/s.B)
+		case "diagonals":
+			registers[i] = brain.Diagonals(g, a, b, s.Offsets, s.Count/len(s.Offsets), 0, s.B)
 		case "chebyshev":
 			registers[i] = g.Chebyshev(a, b, -1, 1, 0)
 		default:

@@ -28,6 +28,8 @@ func (m Module) Infer(g *brain.Graph) error {
 			registers[i] = g.Add(a, registers[step.B])
 		case lower.Mul:
 			registers[i] = g.Mul(a, registers[step.B])
+		case lower.Sum:
+			registers[i] = g.Sum(a)
 		case lower.Shift:
 			registers[i] = g.Add(a, constants)
 		case lower.Weigh:
@@ -36,6 +38,9 @@ func (m Module) Infer(g *brain.Graph) error {
 			registers[i] = g.Dot(a, constants)
 		case lower.MatVec:
 			registers[i] = g.MatVec(constants, a, step.B, step.Count/step.B)
+		case lower.Diagonals:
+			blocks := step.Count / len(step.Offsets)
+			registers[i] = brain.Diagonals(g, a, constants, step.Offsets, blocks, 0, step.B)
 		case lower.Chebyshev:
 			registers[i] = g.Chebyshev(a, constants, -1, 1, 0)
 		}
@@ -54,5 +59,6 @@ func describeStep(step lower.Step) string {
 		"b", strconv.Itoa(step.B),
 		"offset", strconv.Itoa(step.Offset),
 		"count", strconv.Itoa(step.Count),
+		"offsets", array(step.Offsets, strconv.Itoa),
 	)
 }

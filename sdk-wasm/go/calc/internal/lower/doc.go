@@ -3,7 +3,8 @@
 //
 // Linear operations emit nothing at first. Each encrypted number is a [form]: a weighted sum of the
 // elements of registers. Only a product, a series or an output needs a register of its own, and
-// then all pending sums, slices and constant factors become one matrix, which takes one level.
+// then all pending sums, slices and constant factors become one matrix, which takes one level. A
+// matrix of shifts is emitted as its diagonals, and a mean that all elements share as a sum.
 //
 // Each element of a register carries the range of its exact value, and a bound on how far rounded
 // constants and fitted series have moved it. Encryption adds a further error, which the compiler

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/affine"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 )
 
@@ -24,7 +25,18 @@ func (w weight) add(other weight) weight {
 }
 
 func (w weight) mul(other weight) weight {
+	if w.limits.IsPoint() && other.limits.IsPoint() {
+		return public(w.limits.Low * other.limits.Low)
+	}
 	return weight{w.value * other.value, w.limits.Mul(other.limits)}
+}
+
+// scale returns the rounding of a form that is multiplied by the weight.
+func (w weight) scale(rounding affine.Form) affine.Form {
+	if w.limits.IsPoint() {
+		return rounding.Times(w.limits.Low)
+	}
+	return affine.Form{}.Widen(rounding.Size() * w.limits.Magnitude())
 }
 
 func (w weight) reciprocal() weight {
@@ -61,6 +73,9 @@ type register struct {
 	// step is the index of the step that defines it.
 	step  int
 	slots []slot
+	// pending counts, for each slot, the terms of an [accumulator] up to its own. It is 0 for a slot
+	// that has none.
+	pending []int
 }
 
 // A slot is one element of a register.
@@ -90,6 +105,9 @@ type term struct {
 
 func (t term) slot() slot { return t.register.slots[t.index] }
 
+// magnitude bounds the number that the term really has.
+func (t term) magnitude() float64 { return t.weight.limits.Magnitude() * t.slot().magnitude() }
+
 func (t term) compare(other term) int {
 	if t.register != other.register {
 		return t.register.step - other.register.step
@@ -104,8 +122,10 @@ type form struct {
 	terms []term
 	// exact contains the formula's value. It can be narrower than the terms suggest.
 	exact interval.Interval
-	// bulk bounds all sums that led to the form, as if nothing had cancelled.
-	bulk float64
+	// bulk bounds the sums that led to the form since it was last settled, as if nothing had
+	// cancelled. rounding encloses the error of the floats before that.
+	bulk     float64
+	rounding affine.Form
 }
 
 func constantForm(w weight) form {
@@ -129,6 +149,7 @@ func (f form) add(g form) form {
 		terms:    make([]term, 0, len(f.terms)+len(g.terms)),
 		exact:    f.exact.Add(g.exact),
 		bulk:     f.bulk + g.bulk,
+		rounding: f.rounding.Add(g.rounding),
 	}
 
 	left, right := f.terms, g.terms
@@ -164,6 +185,7 @@ func (f form) times(w weight) form {
 		terms:    slices.Clone(f.terms),
 		exact:    f.exact.Mul(w.limits),
 		bulk:     f.bulk * w.limits.Magnitude(),
+		rounding: w.scale(f.rounding),
 	}
 	for i := range product.terms {
 		product.terms[i].weight = product.terms[i].weight.mul(w)
@@ -171,15 +193,17 @@ func (f form) times(w weight) form {
 	return product
 }
 
-// sum adds forms in pairs, since adding them one by one would take quadratic time.
-func sum(forms []form) form {
-	if len(forms) == 1 {
-		return forms[0]
+// spread bounds the sum of the terms, as if none cancelled another.
+func (f form) spread() float64 {
+	var spread float64
+	for _, t := range f.terms {
+		spread += t.magnitude()
 	}
-
-	half := len(forms) / 2
-	return sum(forms[:half]).add(sum(forms[half:]))
+	return spread
 }
+
+// floatError bounds the error that floats have caused.
+func (f form) floatError() float64 { return floatError*f.bulk + f.rounding.Size() }
 
 // within narrows the form's range to a known one, and to what its terms can reach.
 func (f form) within(known interval.Interval) form {
@@ -189,13 +213,13 @@ func (f form) within(known interval.Interval) form {
 	}
 
 	// The known range comes last, because later operations are only defined within it.
-	f.exact = f.exact.Clamp(reach).Widen(floatError * f.bulk).Clamp(known)
+	f.exact = f.exact.Clamp(reach).Widen(f.floatError()).Clamp(known)
 	return f
 }
 
 // deviation bounds the distance of the form's real value from the formula's.
 func (f form) deviation() deviation {
-	d := deviation{floatError * f.bulk}
+	d := deviation{f.floatError()}
 	for _, t := range f.terms {
 		d = d.plus(t.weight.limits.Magnitude(), t.slot().deviation)
 	}

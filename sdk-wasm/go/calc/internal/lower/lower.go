@@ -71,8 +71,17 @@ type lowering struct {
 	ranges, tables formula.Results
 	whole          [][]bool
 	chains         []chain
-	forms          [][]form
-	products       map[[2]*register]*register
+	// known reports the nodes whose values the build knows.
+	known []bool
+	// forms has those of a node until its last use, and terms counts the terms in all of them.
+	forms [][]form
+	terms int
+	// products, sums and broadcasts remember what has been emitted.
+	products   map[[2]*register]*register
+	sums       map[*register]*register
+	broadcasts map[repetition]form
+	// symbols counts the symbols of all roundings so far.
+	symbols int
 	// secrets counts the secret constants so far.
 	secrets int
 	// node is the one that is being lowered, and gets the blame for a mistake.
@@ -83,31 +92,30 @@ type lowering struct {
 // each secret constant is replaced by the largest number that it could be.
 func Lower(f *formula.Formula, choices Choices, reveal bool) *Result {
 	l := &lowering{
-		choices:  choices,
-		ranges:   f.Ranges(),
-		chains:   findChains(f),
-		forms:    make([][]form, len(f.Nodes)),
-		products: make(map[[2]*register]*register),
+		choices:    choices,
+		ranges:     f.Ranges(),
+		chains:     findChains(f),
+		forms:      make([][]form, len(f.Nodes)),
+		products:   make(map[[2]*register]*register),
+		sums:       make(map[*register]*register),
+		broadcasts: make(map[repetition]form),
 	}
 	if reveal {
 		l.tables = f.TableRanges()
 	}
 	l.whole = f.Whole(l.ranges)
+	l.known = findKnown(f, l.ranges)
 	l.Plan.Fingerprint = f.Fingerprint()
 	l.InputBound = choices.Gain
 
-	for _, n := range l.schedule(f) {
-		l.node = n
-		if n.Op == formula.Decrypt {
-			l.output(n)
-			continue
+	for _, t := range l.schedule(f) {
+		l.node = t.node
+		if t.node.Op == formula.Decrypt {
+			l.output(t.node)
+		} else {
+			l.forms[t.node.ID] = l.lower(t.node)
 		}
-
-		forms := slices.Clone(l.lower(n))
-		for i := range forms {
-			forms[i] = forms[i].within(l.ranges.At(n, i))
-		}
-		l.forms[n.ID] = forms
+		l.release(t)
 	}
 
 	l.Plan.prune()
@@ -115,25 +123,9 @@ func Lower(f *formula.Formula, choices Choices, reveal bool) *Result {
 	return &l.Result
 }
 
-// schedule returns every Decrypt and the nodes whose forms it needs, in order.
-func (l *lowering) schedule(f *formula.Formula) []*formula.Node {
-	needed := make([]bool, len(f.Nodes))
-	for _, n := range slices.Backward(f.Nodes) {
-		needed[n.ID] = needed[n.ID] || n.Op == formula.Decrypt
-		if !needed[n.ID] {
-			continue
-		}
-
-		for _, source := range l.sources(n) {
-			needed[source.ID] = true
-		}
-	}
-	return f.Select(func(n *formula.Node) bool { return needed[n.ID] })
-}
-
 func (l *lowering) sources(n *formula.Node) []*formula.Node {
 	switch {
-	case n.Op == formula.Encrypt, n.Op != formula.Decrypt && l.isKnown(n):
+	case n.Op == formula.Encrypt:
 		return nil
 	case l.isCurve(n):
 		return []*formula.Node{l.chains[n.ID].base}
@@ -144,55 +136,57 @@ func (l *lowering) sources(n *formula.Node) []*formula.Node {
 	}
 }
 
-// isKnown reports whether the build knows a value. An encrypted one is known if its range is a
-// point, like the larger of 5 and a number below 1.
-func (l *lowering) isKnown(n *formula.Node) bool {
-	varies := func(r interval.Interval) bool { return !r.IsPoint() }
-	return n.Place != formula.Encrypted || !slices.ContainsFunc(l.ranges[n.ID], varies)
-}
-
+// lower returns the forms of a node that is not known.
 func (l *lowering) lower(n *formula.Node) []form {
 	switch {
-	case l.isKnown(n):
-		return l.constants(n)
 	case n.Op == formula.Encrypt:
 		return l.input(n)
 	case l.isCurve(n):
-		return l.series(l.forms[l.chains[n.ID].base.ID], l.curve(n))
+		return l.settleAll(n, l.series(l.formsOf(l.chains[n.ID].base), l.curve(n)))
+	case l.isLinear(n):
+		return l.linear(n)
 	case n.Op.Elementwise():
-		return l.arithmetic(n)
+		return l.settleAll(n, l.arithmetic(n))
 	}
 
-	first := l.forms[n.Operands[0].ID]
+	first := l.formsOf(n.Operands[0])
 	switch n.Op {
 	case formula.Slice:
 		return first[n.Start : n.Start+n.Length]
-	case formula.Sum:
-		return []form{sum(first)}
 	case formula.Join:
-		var joined []form
+		joined := make([]form, 0, n.Length)
 		for _, operand := range n.Operands {
-			joined = append(joined, l.forms[operand.ID]...)
+			joined = append(joined, l.formsOf(operand)...)
 		}
 		return joined
 	default: // The node only narrows a range.
-		return first
+		return l.settleAll(n, first)
 	}
 }
 
-func (l *lowering) constants(n *formula.Node) []form {
+// formsOf returns the forms of a node that is known, or was lowered.
+func (l *lowering) formsOf(n *formula.Node) []form {
+	if !l.known[n.ID] {
+		return l.forms[n.ID]
+	}
+
 	forms := make([]form, n.Length)
-	for i, limits := range l.ranges[n.ID] {
-		w := weight{limits.Low, limits}
-		if l.tables != nil && !limits.IsPoint() {
-			w.value = l.tables.At(n, i).Low
-		}
-		forms[i] = constantForm(w)
+	for i := range forms {
+		forms[i] = constantForm(l.constant(n, i))
 	}
 	return forms
 }
 
-// arithmetic lowers an elementwise operation that is not a curve.
+// constant returns element i of a known node.
+func (l *lowering) constant(n *formula.Node, i int) weight {
+	limits := l.ranges.At(n, i)
+	if l.tables == nil || limits.IsPoint() {
+		return weight{limits.Low, limits}
+	}
+	return weight{l.tables.At(n, i).Low, limits}
+}
+
+// arithmetic lowers an elementwise operation that is neither a curve nor linear.
 func (l *lowering) arithmetic(n *formula.Node) []form {
 	left := l.repeated(n.Operands[0], n.Length)
 	if n.Op == formula.Square {
@@ -200,18 +194,10 @@ func (l *lowering) arithmetic(n *formula.Node) []form {
 	}
 
 	right := l.repeated(n.Operands[1], n.Length)
-	switch n.Op {
-	case formula.Add:
-		return zip(left, right, form.add)
-	case formula.Sub:
-		return zip(left, right, form.sub)
-	case formula.Div:
-		return zip(left, right, func(a, b form) form { return a.times(b.constant.reciprocal()) })
-	case formula.Mul:
+	if n.Op == formula.Mul {
 		return l.multiply(left, right)
-	default:
-		return l.extreme(left, right, n.Op)
 	}
+	return l.extreme(left, right, n.Op)
 }
 
 // extreme lowers Max and Min, which are the mean plus or minus half of the distance.
@@ -230,11 +216,10 @@ func (l *lowering) extreme(left, right []form, op formula.Op) []form {
 }
 
 func (l *lowering) repeated(n *formula.Node, length int) []form {
-	forms := l.forms[n.ID]
-	if n.Length < length {
-		l.checkRoom(length * len(forms[0].terms))
+	if n.Length == length {
+		return l.formsOf(n)
 	}
-	return slices.Repeat(forms, length/n.Length)
+	return slices.Repeat([]form{l.broadcast(n, length)}, length)
 }
 
 func zip(left, right []form, combine func(a, b form) form) []form {
@@ -260,7 +245,7 @@ func (l *lowering) input(n *formula.Node) []form {
 
 		r.slots = append(r.slots, slot{scale.Register(exact), deviation{rounding}})
 		vector.Elements = append(vector.Elements, Element{Scale: scale, Range: exact})
-		forms[i] = slotForm(r, i, scale)
+		forms[i] = slotForm(r, i, scale).within(exact)
 	}
 
 	l.Plan.Inputs = append(l.Plan.Inputs, vector)
@@ -273,7 +258,7 @@ func (l *lowering) output(n *formula.Node) {
 			"calc.Join, and decrypt them together")
 	}
 
-	forms := l.forms[n.Operands[0].ID]
+	forms := l.formsOf(n.Operands[0])
 	if !l.fitsOutput(forms) {
 		forms = l.storePrecisely(forms, outputScales(forms), outputBoundMax)
 	}

@@ -57,6 +57,8 @@ const (
 	Input StepOp = iota
 	Add
 	Mul
+	// Sum adds the elements of a register.
+	Sum
 	// Shift adds constants.
 	Shift
 	// Weigh multiplies by constants.
@@ -64,13 +66,17 @@ const (
 	Dot
 	// MatVec multiplies by a matrix with B rows.
 	MatVec
+	// Diagonals multiplies by a matrix with B rows, of which it has the diagonals at some offsets.
+	Diagonals
 	// Chebyshev evaluates a series on [-1, 1].
 	Chebyshev
 )
 
 // String returns the name of the operation's host function, or "shift".
 func (op StepOp) String() string {
-	return [...]string{"input", "add", "mul", "shift", "mul_plain", "dot", "matvec", "chebyshev"}[op]
+	return [...]string{
+		"input", "add", "mul", "sum", "shift", "mul_plain", "dot", "matvec", "diagonals", "chebyshev",
+	}[op]
 }
 
 // A Step defines a register from the registers A and B, or from A and Count constants.
@@ -78,6 +84,8 @@ type Step struct {
 	Op            StepOp
 	A, B          int
 	Offset, Count int
+	// Offsets are those of the diagonals, which share the constants equally.
+	Offsets []int
 }
 
 // Bytes returns the plan as it is stored in a module.
@@ -159,6 +167,7 @@ func (c *codec) plan(p *Plan) {
 		for _, field := range []*int{&s.A, &s.B, &s.Offset, &s.Count} {
 			integer(c, field)
 		}
+		list(c, &s.Offsets, func(offset *int) { integer(c, offset) })
 	})
 }
 

@@ -4,8 +4,12 @@ import (
 	"slices"
 )
 
-// factorMax is the largest register that is multiplied without being scaled down first.
-const factorMax = 64
+const (
+	// factorMax is the largest register that is multiplied without being scaled down first.
+	factorMax = 64
+	// cancelledPart is the least part of its terms to which an element of a factor is scaled.
+	cancelledPart = 0x1p-10
+)
 
 func (l *lowering) square(forms []form) []form {
 	factor := l.factor(forms)
@@ -29,10 +33,12 @@ func isConstant(forms []form) bool {
 	return !slices.ContainsFunc(forms, func(f form) bool { return len(f.terms) > 0 })
 }
 
-// withBulk raises the bulk of the product of a and b to cover the rounding in each, which the other
-// one multiplies.
+// withBulk makes the product of a and b cover the rounding in each, which the other one multiplies.
 func (f form) withBulk(a, b form) form {
-	f.bulk = max(f.bulk, a.bulk*b.reach().Magnitude(), b.bulk*a.reach().Magnitude())
+	sizeA, sizeB := a.reach().Magnitude(), b.reach().Magnitude()
+
+	f.bulk = max(f.bulk, a.bulk*sizeB, b.bulk*sizeA)
+	f.rounding = f.rounding.Widen(a.rounding.Size()*sizeB + b.rounding.Size()*sizeA)
 	return f
 }
 
@@ -44,7 +50,12 @@ func (l *lowering) factor(forms []form) []form {
 
 	scales := make([]Scale, len(forms))
 	for i, f := range forms {
-		scales[i] = scaleFor(f.reach(), l.gain(), false).withRoomFor(l.gain(), f)
+		// An element that cancels, like the first of x - x[0], must not need huge constants.
+		reach := f.reach()
+		if least := cancelledPart * f.spread(); len(forms) > 1 && reach.Radius() < least {
+			reach = reach.Widen(least)
+		}
+		scales[i] = scaleFor(reach, l.gain(), false).withRoomFor(l.gain(), f)
 	}
 	return l.store(forms, scales)
 }

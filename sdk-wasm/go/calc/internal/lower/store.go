@@ -15,8 +15,10 @@ const (
 	// constantError bounds the rounding of a constant, and constantMax its size.
 	constantError = 2.0 / (1 << FractionBits)
 	constantMax   = 1 << (62 - FractionBits)
-	// constantsMax bounds the constants of one Program.
-	constantsMax = 1 << 17
+	// constantsMax bounds the constants of one Program, and termsMax the terms of the forms that exist
+	// at one time.
+	constantsMax = 1 << 20
+	termsMax     = constantsMax
 
 	// outputBoundMax is the largest number that fits a Program's last level.
 	outputBoundMax = 16
@@ -69,8 +71,8 @@ func (l *lowering) reserve(count int) []int64 {
 // checkRoom fails unless the Program can have that many more constants.
 func (l *lowering) checkRoom(count int) {
 	if len(l.Constants)+count > constantsMax {
-		l.fail("the node would need more than " + strconv.Itoa(constantsMax) + " constants; use " +
-			"shorter vectors, or do more before Encrypt")
+		l.fail("the node would need more than " + strconv.Itoa(constantsMax) + " constants, " +
+			"which is the limit of a Brain; use shorter vectors or fewer rows, or do more before Encrypt")
 	}
 }
 
@@ -101,13 +103,12 @@ func (l *lowering) quantise(w weight) int64 {
 // store computes forms into a new register with these scales, which takes one level. It returns
 // the same numbers as forms of that register.
 func (l *lowering) store(forms []form, scales []Scale) []form {
-	scaled := make([]form, len(forms))
 	sources := make(map[int]*register)
-	for i, f := range forms {
-		shifted := f.sub(constantForm(public(scales[i].Offset)))
-		scaled[i] = shifted.times(public(1 / scales[i].Factor))
-		for _, t := range f.terms {
-			sources[t.register.step] = t.register
+	for _, f := range forms {
+		for i, t := range f.terms {
+			if i == 0 || t.register != f.terms[i-1].register {
+				sources[t.register.step] = t.register
+			}
 		}
 	}
 	if len(sources) == 0 {
@@ -116,7 +117,7 @@ func (l *lowering) store(forms []form, scales []Scale) []form {
 
 	sum := -1
 	for _, step := range slices.Sorted(maps.Keys(sources)) {
-		part := l.weigh(scaled, sources[step])
+		part := l.weigh(matrix{forms, scales, sources[step]})
 		if sum >= 0 {
 			part = l.emit(Step{Op: Add, A: sum, B: part}, nil)
 		}
@@ -124,17 +125,19 @@ func (l *lowering) store(forms []form, scales []Scale) []form {
 	}
 
 	offsets := l.reserve(len(forms))
-	for i, f := range scaled {
+	slots := make([]slot, len(forms))
+	for i, f := range forms {
+		f = f.sub(constantForm(public(scales[i].Offset))).times(public(1 / scales[i].Factor))
 		offsets[i] = l.quantise(f.constant)
+		slots[i] = slot{f.exact, f.deviation().plus(1, deviation{roundingOf(f)})}
 	}
 	if slices.ContainsFunc(offsets, func(offset int64) bool { return offset != 0 }) {
 		sum = l.emit(Step{Op: Shift, A: sum}, offsets)
 	}
 
-	r := &register{step: sum}
+	r := &register{step: sum, slots: slots}
 	stored := make([]form, len(forms))
-	for i, f := range scaled {
-		r.slots = append(r.slots, slot{f.exact, f.deviation().plus(1, deviation{roundingOf(f)})})
+	for i := range forms {
 		stored[i] = slotForm(r, i, scales[i])
 		stored[i].exact = forms[i].exact
 	}
@@ -148,37 +151,6 @@ func roundingOf(f form) float64 {
 		magnitudes += t.slot().magnitude()
 	}
 	return constantError * magnitudes
-}
-
-// weigh emits the part of some forms that comes from one register.
-func (l *lowering) weigh(forms []form, source *register) int {
-	rows, columns := len(forms), len(source.slots)
-
-	diagonal := rows == columns
-	for i, f := range forms {
-		for _, t := range f.terms {
-			diagonal = diagonal && (t.register != source || t.index == i)
-		}
-	}
-
-	step := Step{Op: MatVec, A: source.step, B: rows}
-	stride := columns
-	switch {
-	case diagonal:
-		step.Op, step.B, stride = Weigh, 0, 0
-	case rows == 1:
-		step.Op, step.B = Dot, 0
-	}
-
-	matrix := l.reserve((rows-1)*stride + columns)
-	for i, f := range forms {
-		for _, t := range f.terms {
-			if t.register == source {
-				matrix[i*stride+t.index] = l.quantise(t.weight)
-			}
-		}
-	}
-	return l.emit(step, matrix)
 }
 
 // storePrecisely is like store for a register that must stay within a small bound. Each rotation of
