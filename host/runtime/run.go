@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -138,7 +139,7 @@ func (m *Module) run(ctx context.Context, run *hostcall.Run, export string) erro
 		return err
 	}
 	defer r.cache.release(e)
-	ctx, stop := context.WithTimeout(ctx, r.config.RunTimeout)
+	ctx, stop := context.WithTimeout(ctx, cmp.Or(m.timeout, r.config.RunTimeout))
 	defer stop()
 	c := &call{run: run, gauge: gauge{look: r.look(ctx), allowance: r.config.gasMax(run.Phase())}}
 	report := Report{Module: m.admitted.Digest, Phase: run.Phase()}

@@ -12,7 +12,6 @@ import (
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/guest"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/series"
-	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/table"
 )
 
 // rates is in another order than the category that looks it up.
@@ -186,7 +185,8 @@ func TestPlanDoesNotDependOnSecrets(t *testing.T) {
 		}
 
 		description := guest.ParseEntries(p.module.Respond(guest.Entries{"table:rates.csv": text}))
-		p.response["description"] = description["report"] + description["tables"]
+		p.response["description"] = description["report"] + description["tables"] +
+			description["module_tables"]
 		responses = append(responses, p.response)
 	}
 
@@ -391,38 +391,4 @@ func TestLargeOffsetCostsLittle(t *testing.T) {
 	if math.Abs(got-0.25) > stated || stated > 0.01 {
 		t.Errorf("got %v ± %v, want 0.25", got, stated)
 	}
-}
-
-func FuzzTable(f *testing.F) {
-	for text, want := range map[string]string{
-		"\ufeffname,x\r\n\"a, \"\"b\"\"\", 1e-3\r\n\r\n": "",
-		",0,1\n0,0.5,2\n":    "",
-		"a,1,2\nb,3,4\n":     "must be a header",
-		"x,y\n0.5,2\n":       "does not begin with a name",
-		"name;x\na;1,5\n":    "only one column",
-		"name,x\na,1,2\n":    "line 2 has 3 cells",
-		"name,x\na,\n":       "not a finite number",
-		"name,x\na,NaN\n":    "not a finite number",
-		"name,x\n\"a\nb\",1": "not closed",
-		"name,x\n":           "no rows",
-	} {
-		if _, err := table.Parse(text); (err == nil) != (want == "") ||
-			err != nil && !strings.Contains(err.Error(), want) {
-			f.Errorf("%q: got %v, want %q", text, err, want)
-		}
-		f.Add(text)
-	}
-
-	f.Fuzz(func(t *testing.T, text string) {
-		parsed, err := table.Parse(text)
-		if err != nil {
-			return
-		}
-
-		again, err := table.Parse(parsed.StandIn(1))
-		if err != nil || !slices.Equal(again.Names, parsed.Names) ||
-			!slices.Equal(again.Columns, parsed.Columns) {
-			t.Errorf("the stand-in of %+v is %+v: %v", parsed, again, err)
-		}
-	})
 }

@@ -66,11 +66,21 @@ func Plan(ctx context.Context, sandbox *runtime.Runtime, sources Sources) (*Brai
 	}
 
 	if len(b.stored) >= storedBytesMax {
-		return nil, fmt.Errorf("the plans and public tables take %d bytes, and a module has room for %d; "+
-			"use shorter vectors, or fewer public values", len(b.stored), storedBytesMax-1)
+		return nil, b.errNoRoom()
 	}
 	b.Code, err = wasmdata.Put(sources.Code, mark, []byte(b.stored))
 	return b, err
+}
+
+// errNoRoom names the larger part of what does not fit into the module.
+func (b *Brain) errNoRoom() error {
+	fix := "use shorter vectors, or fewer public values"
+	if 2*len(b.description.stored) > len(b.stored) {
+		fix = "clients need a table's numbers if they are used before Encrypt, after Decrypt or for a " +
+			"value in Require, so use a large table only on the node"
+	}
+	return fmt.Errorf("the plans and the clients' tables are too large: they take %d bytes, and a "+
+		"module has room for %d; %s", len(b.stored), storedBytesMax-1, fix)
 }
 
 // Texts adds the ranges, units and limits of the code to the texts of an about.json, which may be
@@ -207,7 +217,7 @@ func (p planner) follow(ctx context.Context, d *description, chosen *choices) ([
 func (p planner) assemble(
 	ctx context.Context, d *description, chosen *choices, trials []*trial,
 ) (*Brain, error) {
-	b := &Brain{Manifest: d.manifest(), description: d, stored: d.stored + d.publicTables.text()}
+	b := &Brain{Manifest: d.manifest(), description: d, stored: d.stored, Notes: d.tableNotes()}
 	b.trials = trials
 	b.Warnings = slices.Concat(d.Warnings, d.tieWarnings(trials))
 	m := b.Manifest

@@ -3,7 +3,6 @@ package planning
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -23,12 +22,19 @@ const (
 	storedBytesMax = 2 << 20
 	// bytesPerNumber is how many bytes of a response each number carries.
 	bytesPerNumber = 3
+	// responseParts is how many input vectors a response may fill.
+	responseParts = 8
+	// requestBytesMax leaves room for tables that grow when the planner writes them in its own form.
+	requestBytesMax = 2 * TablesBytesMax
 	// tablePrefix begins the name of an entry that has the text of a table.
 	tablePrefix = "table:"
 )
 
 var errResponse = errors.New("the module's planner gave a malformed response; replace the " +
 	"directory sdk with that of a new Brain")
+
+var errTooLarge = errors.New("the tables or the plan are too large for this Brain's SDK; use smaller " +
+	"tables, or replace the directory sdk with that of a new Brain")
 
 // Plans reports whether a compiled module is a Brain of package calc.
 func Plans(module []byte) bool { return bytes.Contains(module, []byte(mark)) }
@@ -45,7 +51,8 @@ type entries map[string]string
 func (e entries) text() string {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(e)) {
-		fmt.Fprintf(&text, "%d:%s%d:%s", len(name), name, len(e[name]), e[name])
+		fmt.Fprintf(&text, "%d:%s%d:", len(name), name, len(e[name]))
+		text.WriteString(e[name])
 	}
 	return text.String()
 }
@@ -74,19 +81,37 @@ func parseEntries(text string) (entries, error) {
 // A planner runs the encode of a module that has no plan yet, and returns its input vectors.
 type planner func(context.Context, *hostcall.Request) (map[string][]float64, error)
 
-// plannerManifest lets encode take a text and return a long vector.
+// plannerManifest lets encode take a text and return long vectors.
 func plannerManifest() *abi.Manifest {
-	return &abi.Manifest{
+	m := &abi.Manifest{
 		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: "planner", Version: "1",
 		Task: abi.TaskRegress, Params: "ckks-13", IntendedUse: "Plans a Brain.",
 		Request: []abi.Field{{Name: "planning", Type: abi.FieldText, MaxBytes: abi.RequestBytesMax}},
-		Inputs: []abi.Input{{
-			Name: "response", Packing: abi.PackCoeffs, Length: abi.VectorLengthMax,
-			Bound: 1 << (8 * bytesPerNumber),
-		}},
 		Outputs: []abi.Output{{Name: "unused", Length: 1, Bound: 1}},
 		Answer:  abi.Answer{Numbers: []string{"unused"}},
 	}
+
+	for part := range responseParts {
+		m.Inputs = append(m.Inputs, abi.Input{
+			Name: responseName(part), Packing: abi.PackCoeffs, Length: abi.VectorLengthMax,
+			Bound: 1 << (8 * bytesPerNumber),
+		})
+	}
+	return m
+}
+
+func responseName(part int) string {
+	if part == 0 {
+		return "response"
+	}
+	return "response" + strconv.Itoa(part)
+}
+
+// plannerRequest returns a request that may be longer than a module's manifest can allow.
+func plannerRequest(request entries) (*hostcall.Request, error) {
+	m := plannerManifest()
+	m.Request[0].MaxBytes = requestBytesMax
+	return hostcall.NewSchema(m).Request([]hostcall.Value{{Given: true, Text: request.text()}})
 }
 
 func loadPlanner(ctx context.Context, sandbox *runtime.Runtime, code []byte) (planner, error) {
@@ -99,21 +124,14 @@ func loadPlanner(ctx context.Context, sandbox *runtime.Runtime, code []byte) (pl
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context, request *hostcall.Request) (map[string][]float64, error) {
-		return module.RunEncode(ctx, nil, request)
-	}, nil
+	return module.RunPlanner, nil
 }
 
 // ask returns the planner's response. It returns it also with a [MistakeError].
 func (p planner) ask(ctx context.Context, request entries) (entries, error) {
-	document, err := json.Marshal(map[string]string{"planning": request.text()})
+	parsed, err := plannerRequest(request)
 	if err != nil {
-		return nil, err
-	}
-	parsed, err := hostcall.ParseRequest(plannerManifest(), document)
-	if err != nil {
-		return nil, fmt.Errorf("the tables are too large to plan; round their numbers, or use fewer: %w",
-			err)
+		return nil, fmt.Errorf("%w: %w", errResponse, err)
 	}
 
 	vectors, err := p(ctx, parsed)
@@ -121,25 +139,43 @@ func (p planner) ask(ctx context.Context, request entries) (entries, error) {
 		return nil, explainRun(err)
 	}
 
-	response, err := unpack(vectors["response"])
+	var parts [][]float64
+	for part := 0; vectors[responseName(part)] != nil; part++ {
+		parts = append(parts, vectors[responseName(part)])
+	}
+
+	response, err := unpack(parts...)
 	if text, ok := response["mistake"]; ok {
 		return response, &MistakeError{abi.Printable(text, abi.LogBytesMax)}
 	}
 	return response, err
 }
 
-// unpack reads a response from numbers, of which the first is its length.
-func unpack(numbers []float64) (entries, error) {
-	room := float64((len(numbers) - 1) * bytesPerNumber)
-	if len(numbers) == 0 || !(numbers[0] >= 0 && numbers[0] <= room) {
+// unpack reads a response from the numbers of its parts. The very first is its length.
+func unpack(parts ...[]float64) (entries, error) {
+	if len(parts) == 0 || len(parts[0]) == 0 {
 		return nil, errResponse
 	}
 
-	text := make([]byte, int(numbers[0]))
-	for i := range text {
-		text[i] = byte(int(numbers[1+i/bytesPerNumber]) >> (8 * (i % bytesPerNumber)))
+	length := parts[0][0]
+	if !(length >= 0 && length <= responseParts*abi.VectorLengthMax*bytesPerNumber) {
+		return nil, errResponse
 	}
-	return parseEntries(string(text))
+
+	// The length is unpacked too, and then dropped.
+	end := bytesPerNumber + int(length)
+	text := make([]byte, 0, end+bytesPerNumber)
+	for _, numbers := range parts {
+		for i := 0; i < len(numbers) && len(text) < end; i++ {
+			packed := int(numbers[i])
+			text = append(text, byte(packed), byte(packed>>8), byte(packed>>16))
+		}
+	}
+
+	if len(text) < end {
+		return nil, errResponse
+	}
+	return parseEntries(string(text[bytesPerNumber:end]))
 }
 
 // explainRun says why the author's function did not return.
@@ -150,7 +186,9 @@ func explainRun(err error) error {
 		return err
 	case errors.Is(err, runtime.ErrGas), strings.Contains(run.Log, "out of memory"):
 		return fmt.Errorf("planning exceeds the limits of the sandbox; look for an endless loop or a "+
-			"slow function in Map, or use shorter vectors: %w", run.Err)
+			"slow function in Map, or use shorter vectors or smaller tables: %w", run.Err)
+	case strings.Contains(run.Err.Error(), `encode_put "response`):
+		return errTooLarge
 	case strings.HasPrefix(run.Log, "panic: "):
 		return &MistakeError{describePanic(run.Log)}
 	default:

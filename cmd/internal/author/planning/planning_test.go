@@ -37,7 +37,7 @@ func nativePlanner(define func(*calc.Brain)) planner {
 		if err := nativerun.Run(run, served, brain.RunEncode); err != nil {
 			return nil, err
 		}
-		return run.Inputs()
+		return run.Written(), run.Err()
 	}
 }
 

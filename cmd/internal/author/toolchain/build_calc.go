@@ -22,9 +22,6 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// tableBytesMax bounds a table's file, which must fit into a request to the planner.
-const tableBytesMax = abi.RequestBytesMax
-
 // mayPlanItself reports whether a directory may be a Brain of package calc: it imports that
 // package, or it has Go code and no manifest.
 func mayPlanItself(o BuildOptions) bool {
@@ -105,8 +102,7 @@ func plan(ctx context.Context, o BuildOptions, module []byte) (*planning.Brain, 
 	sources := planning.Sources{
 		Code: module,
 		ReadTable: func(file string) ([]byte, error) {
-			// The text stays as it is, so that the build reads what `go test` reads.
-			return readBounded(filepath.Join(o.Dir, filepath.FromSlash(file)), tableBytesMax)
+			return readTable(filepath.Join(o.Dir, filepath.FromSlash(file)))
 		},
 	}
 
@@ -117,6 +113,20 @@ func plan(ctx context.Context, o BuildOptions, module []byte) (*planning.Brain, 
 	}
 
 	return planning.Plan(ctx, o.sandbox, sources)
+}
+
+// readTable returns a file as it is, so that the build reads what `go test` reads.
+func readTable(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular():
+		return nil, errors.New("it is not a regular file; name a CSV file")
+	case info.Size() > planning.TablesBytesMax:
+		return nil, planning.ErrTablesTooLarge
+	}
+	return os.ReadFile(path)
 }
 
 // plannedSources returns what the build of any other Brain reads from files.

@@ -16,14 +16,15 @@ func (f *Formula) CheckComplete() {
 		FailAt(f.Site, "the Brain has no answer; call b.Answer or b.Label in its function")
 	}
 
-	used := f.Reach(answers, nil)
-	for _, n := range f.Nodes {
-		if n.Op == Decrypt && !slices.Contains(used, n) {
+	isDecrypt := func(n *Node) bool { return n.Op == Decrypt }
+	used := slices.DeleteFunc(f.Reach(answers, nil), func(n *Node) bool { return !isDecrypt(n) })
+	for _, n := range f.Select(isDecrypt) {
+		if !slices.Contains(used, n) {
 			FailAt(n.Site, "the answer does not use this decrypted value; pass it to b.Answer, or "+
 				"remove it")
 		}
 	}
-	if !slices.ContainsFunc(used, func(n *Node) bool { return n.Op == Decrypt }) {
+	if len(used) == 0 {
 		FailAt(f.Site, "the node has nothing to compute; call calc.Encrypt, and Decrypt the result")
 	}
 
@@ -33,5 +34,10 @@ func (f *Formula) CheckComplete() {
 			FailAt(field.Site, "a Brain with the secret table "+strconv.Quote(f.Tables[secret].File)+
 				" cannot have a public field; use b.Category and Pick")
 		}
+	}
+
+	// A client need not repeat this, because its formula has the same fingerprint.
+	if f.Locate && len(f.Lookups) > 0 {
+		f.checkLookups()
 	}
 }

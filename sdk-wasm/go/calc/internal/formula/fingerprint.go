@@ -4,10 +4,11 @@ import (
 	"math"
 )
 
-// Fingerprint summarises a formula without its secret numbers. A plan fits only the formula that it
-// was made for, and a function that ranges over a Go map declares another one in each run.
+// Fingerprint summarises a formula without the numbers of its tables, which a client may lack. A
+// plan fits only the formula that it was made for, and a function that ranges over a Go map
+// declares another one in each run.
 func (f *Formula) Fingerprint() uint32 {
-	h := fnv(2166136261)
+	var h hash
 	for _, n := range f.Nodes {
 		h.node(n)
 	}
@@ -21,13 +22,13 @@ func (f *Formula) Fingerprint() uint32 {
 		h.numbers(float64(f.Label.Rule), float64(f.Label.Node.ID))
 		h.numbers(f.Label.Limits...)
 	}
-	return uint32(h)
+	return uint32(h >> 32)
 }
 
 // FirstDifference returns the site of the first node that another run has not declared alike, or
 // else that of the formula.
 func (f *Formula) FirstDifference(other *Formula) Site {
-	var own, others fnv
+	var own, others hash
 	for i, n := range f.Nodes[:min(len(f.Nodes), len(other.Nodes))] {
 		own.node(n)
 		others.node(other.Nodes[i])
@@ -38,19 +39,25 @@ func (f *Formula) FirstDifference(other *Formula) Site {
 	return f.Site
 }
 
-// fnv is the state of the hash FNV-1a. It guards against accidents, not against an adversary.
-type fnv uint32
+// A hash guards against accidents, not against an adversary.
+type hash uint64
 
-func (h *fnv) add(b byte) { *h = (*h ^ fnv(b)) * 16777619 }
+func (h *hash) add(word uint64) {
+	// A product only carries bits upwards, so the shift brings them down again.
+	mixed := (uint64(*h) ^ word + 1) * 0x9e3779b97f4a7c15
+	*h = hash(mixed ^ mixed>>29)
+}
 
-func (h *fnv) node(n *Node) {
+func (h *hash) node(n *Node) {
 	h.numbers(float64(n.Op), float64(n.Length), float64(n.Start))
 	h.numbers(n.Limits.Low, n.Limits.High, n.Accuracy)
 	for _, operand := range n.Operands {
 		h.numbers(float64(operand.ID))
 	}
 
-	if !n.Secret {
+	if n.Table != nil {
+		h.texts(n.Table.File)
+	} else {
 		h.numbers(n.Values...)
 	}
 	if n.Field != nil {
@@ -64,19 +71,18 @@ func (h *fnv) node(n *Node) {
 	}
 }
 
-func (h *fnv) numbers(numbers ...float64) {
+func (h *hash) numbers(numbers ...float64) {
 	for _, number := range numbers {
-		bits := math.Float64bits(number)
-		for i := range 8 {
-			h.add(byte(bits >> (8 * i)))
-		}
+		// Small whole numbers differ only in their highest bits.
+		word := math.Float64bits(number)
+		h.add(word ^ word>>32)
 	}
 }
 
-func (h *fnv) texts(texts ...string) {
+func (h *hash) texts(texts ...string) {
 	for _, text := range texts {
 		for i := range len(text) {
-			h.add(text[i])
+			h.add(uint64(text[i]))
 		}
 		h.add(0)
 	}

@@ -21,24 +21,12 @@ type Formula struct {
 	Label *Label
 	// Tables has the files that were read, each once.
 	Tables []*Table
+	// Lookups has the rows that are selected by a number.
+	Lookups []Lookup
 
 	// Locate makes every declaration remember the author's line, which clients do not need.
 	Locate bool
 	// Site is where the author passed the function to this package.
-	Site Site
-}
-
-// A Table is a file of numbers.
-type Table struct {
-	File   string
-	Secret bool
-	// Limits contains every number of a secret table.
-	Limits interval.Interval
-	// Numbers counts the numbers of all rows.
-	Numbers int
-	// Text is the content that the module may have: for a secret table, that of a stand-in.
-	Text string
-	Rows []*Node
 	Site Site
 }
 
@@ -74,6 +62,9 @@ type Node struct {
 
 	Values []float64
 	Field  *Field
+	// Table is where the Values of a Literal come from, if it is a row. Start is then the index of
+	// the first among the table's numbers.
+	Table *Table
 	// Limits is the range of a Require, or the declared range of a secret Literal.
 	Limits interval.Interval
 	Start  int
@@ -83,10 +74,13 @@ type Node struct {
 }
 
 // Append completes a node, whose operation, operands, length and place are set, and adds it.
-func (f *Formula) Append(n *Node) *Node {
+func (f *Formula) Append(n *Node) *Node { return f.AppendAt(n, f.Here()) }
+
+// AppendAt is like [Formula.Append] for a site that is known, since finding one is slow.
+func (f *Formula) AppendAt(n *Node, site Site) *Node {
 	n.Formula = f
 	n.ID = len(f.Nodes)
-	n.Site = f.Here()
+	n.Site = site
 	for _, operand := range n.Operands {
 		n.Secret = n.Secret || operand.Secret
 	}

@@ -21,6 +21,8 @@ const (
 	roundedPrefix = "rounded:"
 	// tablePrefix is followed by the name of a file. A planning request has such entries too.
 	tablePrefix = "table:"
+	// outlinePrefix replaces it for a table whose numbers no client needs.
+	outlinePrefix = "outline:"
 )
 
 // ParseEntries reads entries up to the end of the text, or to the first byte that begins none.
@@ -42,7 +44,7 @@ func ParseEntries(text string) Entries {
 
 func cutString(text string) (content, rest string, ok bool) {
 	// The stored data ends with a megabyte of zeros, which need not be searched.
-	const digitsMax = 8
+	const digitsMax = 9
 	digits, _, found := strings.Cut(text[:min(len(text), digitsMax)], ":")
 
 	length, err := strconv.Atoi(digits)

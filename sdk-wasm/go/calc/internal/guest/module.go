@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/lower"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/table"
 )
 
 var (
@@ -32,6 +33,21 @@ type Source struct {
 	Table func(file string) string
 	// Locate is that of the formula.
 	Locate bool
+	// parsed has the tables that need not be parsed again, by their files. It may be nil.
+	parsed map[string]*table.Table
+}
+
+// Read returns the content of a table.
+func (s Source) Read(file string) (*table.Table, error) {
+	if known := s.parsed[file]; known != nil {
+		return known, nil
+	}
+
+	content, err := table.Parse(s.Table(file))
+	if err == nil && s.parsed != nil {
+		s.parsed[file] = content
+	}
+	return content, err
 }
 
 // A Module is the Brain of an author's function.
@@ -123,11 +139,8 @@ func (m Module) load(call *brain.Call) (*formula.Formula, *lower.Plan, error) {
 		return nil, nil, err
 	}
 
-	stored := m.Stored()
-	source := Source{
-		Public: func(field *formula.Field) string { return call.Arg(field.Name) },
-		Table:  func(file string) string { return stored[tablePrefix+file] },
-	}
+	source := storedSource(m.Stored())
+	source.Public = func(field *formula.Field) string { return call.Arg(field.Name) }
 
 	var f *formula.Formula
 	if formula.Catch(func() { f = m.Trace(source) }) != nil || f.Fingerprint() != plan.Fingerprint {

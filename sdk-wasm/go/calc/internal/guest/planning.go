@@ -1,18 +1,22 @@
 package guest
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/lower"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/table"
 )
 
 const (
 	// bytesPerNumber is how many bytes of the response each number of the input vector carries.
 	bytesPerNumber = 3
+	// chunkNumbers is how many numbers are put at once. It divides the length of an input.
+	chunkNumbers = 1 << 12
+	// repeatedNodesMax bounds the nodes of all runs that only check whether the function is stable.
+	repeatedNodesMax = 1 << 18
 	// repeatsMax is how often the function is run again to see whether it is stable. Go starts a small
 	// map at a random one of eight places, so many runs can have the same order.
 	repeatsMax = 32
@@ -27,19 +31,41 @@ func (m Module) servePlanning(req *brain.Request, enc *brain.Encoder) error {
 	}
 
 	response := m.Respond(ParseEntries(request))
-	numbers := make([]float64, 1+(len(response)+bytesPerNumber-1)/bytesPerNumber)
-	numbers[0] = float64(len(response))
-	for i := range len(response) {
-		numbers[1+i/bytesPerNumber] += float64(int(response[i]) << (8 * (i % bytesPerNumber)))
-	}
+	enc.Put(responseName(0), 0, []float64{float64(len(response))})
 
-	enc.Put("response", 0, numbers)
+	numbers := make([]float64, 0, chunkNumbers)
+	for at := 1; response != ""; at += len(numbers) {
+		numbers = numbers[:0]
+		for room := chunkNumbers - at%chunkNumbers; len(numbers) < room && response != ""; {
+			count := min(bytesPerNumber, len(response))
+			numbers = append(numbers, packBytes(response[:count]))
+			response = response[count:]
+		}
+		enc.Put(responseName(at/brain.VectorLengthMax), at%brain.VectorLengthMax, numbers)
+	}
 	return nil
+}
+
+// responseName returns the input for a part of the response.
+func responseName(part int) string {
+	if part == 0 {
+		return "response"
+	}
+	return "response" + strconv.Itoa(part)
+}
+
+// packBytes returns the number that has these bytes, the lowest first.
+func packBytes(bytes string) float64 {
+	var number int
+	for i := range len(bytes) {
+		number |= int(bytes[i]) << (8 * i)
+	}
+	return float64(number)
 }
 
 // Respond returns the entries that answer a planning request.
 func (m Module) Respond(request Entries) string {
-	p := &planner{module: m, request: request}
+	p := &planner{module: m, request: request, parsed: make(map[string]*table.Table)}
 
 	var response string
 	err := formula.Catch(func() {
@@ -63,12 +89,13 @@ func (m Module) Respond(request Entries) string {
 type planner struct {
 	module  Module
 	request Entries
+	parsed  map[string]*table.Table
 	// missing is the name of a table that the request lacks.
 	missing string
 }
 
 func (p *planner) trace(public func(*formula.Field) string) *formula.Formula {
-	return p.module.Trace(Source{Locate: true, Table: p.table, Public: public})
+	return p.module.Trace(Source{Locate: true, Table: p.table, Public: public, parsed: p.parsed})
 }
 
 func (p *planner) table(file string) string {
@@ -86,48 +113,28 @@ func (p *planner) describe() string {
 	for number, f := range variants {
 		p.checkStable(number, f, len(variants))
 	}
+	report := describeBrain(variants)
 
 	var publicNames []string
 	for _, field := range variants[0].PublicFields() {
 		publicNames = append(publicNames, field.Name)
 	}
 
-	var tables strings.Builder
-	for _, t := range distinctTables(variants) {
-		tables.WriteString(Entry(tablePrefix+t.File, t.Text))
-	}
-
-	return Entry("report", describeBrain(variants)) +
+	return Entry("report", report) +
 		Entry("stored", Entry(publicEntry, strings.Join(publicNames, ","))) +
-		Entry("tables", tables.String())
+		Entry("tables", publicTables(variants)) +
+		Entry("module_tables", p.module.moduleTables(variants))
 }
 
 func (p *planner) checkStable(variant int, first *formula.Formula, variants int) {
-	// Each run parses the tables again, so a Brain with large ones gets fewer.
-	bytes := 1
-	for _, t := range first.Tables {
-		bytes += len(p.request[tablePrefix+t.File])
-	}
-
-	for range min(repeatsMax, 1+(1<<19)/bytes/variants) {
-		f := p.module.Trace(Source{Table: p.table, Public: formula.Variant(variant)})
-		if f.Fingerprint() != first.Fingerprint() {
+	fingerprint := first.Fingerprint()
+	for range min(repeatsMax, 1+repeatedNodesMax/len(first.Nodes)/variants) {
+		f := p.module.Trace(Source{Table: p.table, Public: formula.Variant(variant), parsed: p.parsed})
+		if f.Fingerprint() != fingerprint {
 			formula.FailAt(first.FirstDifference(f), "this differs from one run to the next; range over a "+
 				"slice instead of a map, and use no random numbers and no global state")
 		}
 	}
-}
-
-func distinctTables(variants []*formula.Formula) []*formula.Table {
-	var tables []*formula.Table
-	for _, f := range variants {
-		for _, t := range f.Tables {
-			if !slices.ContainsFunc(tables, func(u *formula.Table) bool { return u.File == t.File }) {
-				tables = append(tables, t)
-			}
-		}
-	}
-	return tables
 }
 
 // plan lowers one variant with the request's choices.

@@ -12,6 +12,7 @@ func describeTable(t *formula.Table) string {
 		"secret", strconv.FormatBool(t.Secret),
 		"min", float(t.Limits.Low),
 		"max", float(t.Limits.High),
-		"numbers", strconv.Itoa(t.Numbers),
+		"numbers", strconv.Itoa(len(t.Content.Numbers)),
+		"left_out", array(t.LeftOut, quote),
 	)
 }

@@ -5,144 +5,248 @@ package table
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
+
+const (
+	// BytesMax bounds the files of a Brain's tables, all together.
+	BytesMax = 16 << 20
+
+	rowsMax    = 1 << 17
+	columnsMax = 1 << 15
+	cellsMax   = 1 << 21
+)
+
+// ErrTooLarge refuses a file that takes the tables beyond [BytesMax].
+var ErrTooLarge = errors.New("is too large: a Brain's tables may have 16 MiB together; round their " +
+	"numbers, or remove rows or columns")
 
 // A Table has named rows of equally many finite numbers.
 type Table struct {
 	// Columns has the header's name for each column of numbers, and Names that of each row.
 	Columns []string
 	Names   []string
-	Rows    [][]float64
+	// Numbers has one row after another. It is nil for an outline.
+	Numbers []float64
+	// Others has the remaining columns of the file.
+	Others []Other
+	// Nameless is not nil if the names may be a column of numbers.
+	Nameless error
+	// Bytes is the size of the file.
+	Bytes int
 }
 
-// Parse reads a header, and then rows of a name and numbers, separated by commas.
+// An Other is a column that has more than numbers.
+type Other struct {
+	Name string
+	// Fault names its first cell that is not a number.
+	Fault error
+	// Text reports that it cannot be a column of numbers with some bad cells.
+	Text bool
+}
+
+// A column has what is known of one so far.
+type column struct {
+	name  string
+	fault error
+	// numeric reports that some cell begins like a number.
+	numeric bool
+}
+
+type parser struct {
+	Table
+
+	// corner is the header's first cell, which is above the names.
+	corner     string
+	columns    []column
+	headerLine int
+}
+
+// Parse reads a header, and then rows of a name and further cells, separated by commas.
 func Parse(text string) (*Table, error) {
-	if !utf8.ValidString(text) {
+	if len(text) > BytesMax {
+		return nil, ErrTooLarge
+	}
+	if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
 		return nil, errors.New("is not UTF-8; save it as CSV in that encoding")
 	}
-	text = strings.TrimPrefix(text, "\ufeff")
 
-	t := new(Table)
-	for i, line := range strings.Split(text, "\n") {
-		line = strings.TrimSpace(line)
-		if line == "" {
-			continue
-		}
-
-		cells, err := split(line)
-		switch {
-		case err != nil:
-		case t.Columns == nil:
-			t.Columns, err = cells[1:], checkHeader(cells)
-		default:
-			err = t.addRow(cells)
-		}
-		if err != nil {
-			return nil, errors.New("line " + strconv.Itoa(i+1) + " " + err.Error())
-		}
+	p := &parser{Table: Table{Bytes: len(text)}}
+	r := newReader(text)
+	if err := checkSeparator(r.rest); err != nil {
+		return nil, err
 	}
 
-	if len(t.Rows) == 0 {
+	p.Numbers = make([]float64, 0, min(strings.Count(text, ","), cellsMax))
+	for r.next() {
+		add := p.addRow
+		if p.columns == nil {
+			add = p.addHeader
+		}
+		if err := add(r.cells, r.line); err != nil {
+			return nil, err
+		}
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+
+	if len(p.Names) == 0 {
 		return nil, errors.New("has no rows; it needs a header, and rows of a name and numbers")
 	}
-	return t, nil
+	p.separateOthers()
+	if allEmpty(p.Columns) { // Some column has a name, or the header would be a title.
+		return nil, p.Others[0].Fault
+	}
+	return &p.Table, p.checkHeader()
+}
+
+func (p *parser) addHeader(cells []string, line int) error {
+	if allEmpty(cells[1:]) {
+		return faultAt(line, "has only one column, but must be the header; remove any title above "+
+			"the header, and separate the cells with commas")
+	}
+
+	p.corner, p.headerLine = cells[0], line
+	for _, name := range cells[1:] {
+		p.columns = append(p.columns, column{name: name})
+	}
+	return nil
+}
+
+func (p *parser) addRow(cells []string, line int) error {
+	switch {
+	case len(cells) != 1+len(p.columns):
+		return faultAt(line, "has "+strconv.Itoa(len(cells))+" cells, but the header has "+
+			strconv.Itoa(1+len(p.columns))+"; use decimal points, and put a cell with a comma in "+
+			"quotes"+p.titleAdvice())
+	case len(p.Names) == rowsMax:
+		return errors.New("is too large: a table may have " + strconv.Itoa(rowsMax) + " rows; remove some")
+	case len(p.Numbers)+len(p.columns) > cellsMax:
+		return errors.New("is too large: a table may have " + strconv.Itoa(cellsMax) +
+			" cells; remove rows or columns")
+	case cells[0] == "":
+		return faultAt(line, "does not begin with a name; the first column must name each row")
+	}
+
+	// Whole numbers are usual as names, but fractions are not.
+	_, isNumber := Number(cells[0])
+	if isNumber && strings.Contains(cells[0], ".") && p.Nameless == nil && !p.announcesNames() {
+		p.Nameless = faultAt(line, "does not begin with a name, but with "+show(cells[0])+"; add a "+
+			`first column of names, or if these are names, call their column "name"`)
+	}
+
+	for i, cell := range cells[1:] {
+		p.Numbers = append(p.Numbers, p.read(&p.columns[i], cell, line))
+	}
+	p.Names = append(p.Names, cells[0])
+	return nil
+}
+
+// read returns the number of a cell, and notes what the cell shows about its column.
+func (p *parser) read(c *column, cell string, line int) float64 {
+	v, isNumber := Number(cell)
+	c.numeric = c.numeric || isNumber || beginsLikeNumber(cell)
+
+	if !isNumber && c.fault == nil {
+		c.fault = faultAt(line, "has "+show(cell)+" in the column "+show(c.name)+", which is not a "+
+			"finite number such as -1234.5; correct the cell"+p.titleAdvice())
+	}
+	return v
+}
+
+// titleAdvice is for a fault in the first row, which is the real header if there is a title.
+func (p *parser) titleAdvice() string {
+	if len(p.Names) > 0 {
+		return ""
+	}
+	return ", or if line " + strconv.Itoa(p.headerLine) + " is a title, remove it"
+}
+
+// separateOthers leaves only the columns of numbers.
+func (p *parser) separateOthers() {
+	for _, c := range p.columns {
+		// One row cannot show whether its cell is a bad one, unless the column is a spreadsheet's
+		// padding.
+		text := !c.numeric && (len(p.Names) > 1 || c.name == "")
+		if c.fault == nil {
+			p.Columns = append(p.Columns, c.name)
+		} else {
+			p.Others = append(p.Others, Other{Name: c.name, Fault: c.fault, Text: text})
+		}
+	}
+
+	kept := p.Numbers[:0]
+	for row := range slices.Chunk(p.Numbers, len(p.columns)) {
+		for i, v := range row {
+			if p.columns[i].fault == nil {
+				kept = append(kept, v)
+			}
+		}
+	}
+	p.Numbers = kept
 }
 
 // checkHeader refuses a first line that looks like a row, which would otherwise be lost. Columns
 // may be numbered, as pandas does it.
-func checkHeader(cells []string) error {
-	if len(cells) < 2 {
-		return errors.New("has only one column; separate the cells with commas, and use decimal points")
-	}
-
+func (p *parser) checkHeader() error {
 	fromZero, fromOne := true, true
-	for i, cell := range cells[1:] {
-		if _, err := strconv.ParseFloat(cell, 64); err != nil {
-			return nil //nolint:nilerr // A cell that is not a number shows that this is a header.
+	for i, name := range p.Columns {
+		if _, isNumber := Number(name); !isNumber {
+			return nil
 		}
-		fromZero = fromZero && cell == strconv.Itoa(i)
-		fromOne = fromOne && cell == strconv.Itoa(i+1)
+		fromZero = fromZero && name == strconv.Itoa(i)
+		fromOne = fromOne && name == strconv.Itoa(i+1)
 	}
 
-	unnamed := cells[0] == "" || strings.EqualFold(cells[0], "name")
-	if unnamed && (fromZero || fromOne) {
+	if p.announcesNames() && (fromZero || fromOne) {
 		return nil
 	}
-	return errors.New("has numbers, but must be a header; begin the file with one such as name,x0,x1")
+	return faultAt(p.headerLine, "has numbers, but must be a header; begin the file with one such as "+
+		"name,x0,x1")
 }
 
-func (t *Table) addRow(cells []string) error {
-	columns := 1 + len(t.Columns)
-	if len(cells) != columns {
-		return errors.New("has " + strconv.Itoa(len(cells)) + " cells, but the header has " +
-			strconv.Itoa(columns))
+func (p *parser) announcesNames() bool {
+	return p.corner == "" || strings.EqualFold(p.corner, "name")
+}
+
+// Number returns the finite number of a cell, if it has one.
+func Number(cell string) (float64, bool) {
+	// Text is turned away first, because each error of ParseFloat is allocated.
+	if cell == "" || cell[0] > '9' {
+		return 0, false
 	}
 
-	// A table without names would lose its first column. Whole numbers are fine as names.
-	name := cells[0]
-	_, notNumber := strconv.ParseFloat(name, 64)
-	if name == "" || notNumber == nil && strings.Contains(name, ".") {
-		return errors.New("does not begin with a name; add a first column with the name of each row")
-	}
+	v, err := strconv.ParseFloat(cell, 64)
+	return v, err == nil && math.Abs(v) <= math.MaxFloat64
+}
 
-	row := make([]float64, columns-1)
-	for i, cell := range cells[1:] {
-		v, err := strconv.ParseFloat(cell, 64)
-		if err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
-			return errors.New("has " + strconv.Quote(cell) + " in column " + strconv.Itoa(i+2) +
-				", which is not a finite number with a decimal point")
+// beginsLikeNumber reports whether a digit comes before any letter, as in "1,5", "$12" and "3 kg".
+func beginsLikeNumber(cell string) bool {
+	for _, r := range cell {
+		if r >= '0' && r <= '9' {
+			return true
 		}
-		row[i] = v
-	}
-
-	t.Names = append(t.Names, name)
-	t.Rows = append(t.Rows, row)
-	return nil
-}
-
-// split returns the cells of a line. A quoted cell may contain commas and doubled quotes.
-func split(line string) ([]string, error) {
-	var cells []string
-	start, quoted := 0, false
-	for i := range len(line) {
-		if line[i] == '"' {
-			quoted = !quoted
-		} else if line[i] == ',' && !quoted {
-			cells = append(cells, unquote(line[start:i]))
-			start = i + 1
+		if unicode.IsLetter(r) {
+			return false
 		}
 	}
-
-	if quoted {
-		return nil, errors.New("has a quote that is not closed; a cell cannot span lines")
-	}
-	return append(cells, unquote(line[start:])), nil
+	return false
 }
 
-func unquote(cell string) string {
-	cell = strings.TrimSpace(cell)
-	if len(cell) < 2 || cell[0] != '"' || cell[len(cell)-1] != '"' {
-		return cell
-	}
-	return strings.ReplaceAll(cell[1:len(cell)-1], `""`, `"`)
+func faultAt(line int, text string) error {
+	return errors.New("line " + strconv.Itoa(line) + " " + text)
 }
 
-// StandIn returns the text of a table with the same names and shape, whose numbers are all v.
-func (t *Table) StandIn(v float64) string {
-	numbers := strings.Repeat(","+strconv.FormatFloat(v, 'g', -1, 64), len(t.Columns))
-
-	var text strings.Builder
-	text.WriteString("name")
-	for _, column := range t.Columns {
-		text.WriteString("," + quote(column))
+// show quotes the beginning of a cell for a message.
+func show(cell string) string {
+	const bytesMax = 40
+	if len(cell) > bytesMax {
+		cell = strings.ToValidUTF8(cell[:bytesMax], "") + "…"
 	}
-	for _, name := range t.Names {
-		text.WriteString("\n" + quote(name) + numbers)
-	}
-	return text.String()
+	return strconv.Quote(cell)
 }
-
-func quote(cell string) string { return `"` + strings.ReplaceAll(cell, `"`, `""`) + `"` }
