@@ -144,6 +144,25 @@ func (v Value) Dot(other any) Value {
 	return v.Mul(weights).Sum()
 }
 
+// Normalize returns v divided by its Euclidean length, and lets the build know that the result has
+// length 1. The Dot of two such vectors is their cosine, and has the range -1 to 1.
+//
+// Call it before Encrypt, or on constants and the rows of a table, which may be secret. Clients
+// refuse a request for which v has only zeros.
+func (v Value) Normalize() Value {
+	switch v.use().Place {
+	case formula.Encrypted:
+		formula.Fail("the node cannot normalize; call Normalize before Encrypt, or on the rows of a " +
+			"table")
+	case formula.Decrypted:
+		formula.Fail("a decrypted vector cannot be normalized, because its error can hide its " +
+			"direction; call Normalize before Encrypt, or divide by v.Square().Sum().Sqrt().Max(least), " +
+			"with the least length that can occur")
+	default:
+	}
+	return v.derive(&formula.Node{Op: formula.Normalize})
+}
+
 // Largest returns the largest element. On the node, each halving of the length takes a series, so
 // beyond four elements, decrypt first.
 func (v Value) Largest() Value { return v.tournament(Value.Max) }

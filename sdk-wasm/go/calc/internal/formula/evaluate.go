@@ -62,6 +62,9 @@ func (r Results) compute(n *Node, steps int) []interval.Interval {
 		}
 		return []interval.Interval{sum}
 
+	case Normalize:
+		return normalize(first)
+
 	case Require, Mixture:
 		clamped := slices.Clone(first)
 		for i := range clamped {

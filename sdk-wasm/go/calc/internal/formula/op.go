@@ -23,6 +23,8 @@ const (
 	// Slice is a part of its operand, from the node's Start on.
 	Slice
 	Sum
+	// Normalize divides its operand by its Euclidean norm. It is never encrypted or decrypted.
+	Normalize
 
 	Add
 	Sub

@@ -53,9 +53,19 @@ func (r Reading) Leaf(n *Node) []interval.Interval {
 	}
 }
 
-// CheckRequired refuses a request that takes the operand of an evaluated Require out of its range.
+// Refuses reports whether a client must evaluate a node to see if it accepts a request.
+func (n *Node) Refuses() bool {
+	return n.Op == Require && !n.Secret || n.Op == Normalize && n.Place == Request
+}
+
+// CheckRequired refuses a request that takes the operand of an evaluated Require out of its range,
+// or that makes the operand of a Normalize all zeros.
 func (r Results) CheckRequired(nodes []*Node) error {
 	for _, n := range nodes {
+		if n.Op == Normalize && r.hasOnlyZeros(n.Operands[0]) {
+			return errors.New("the formula needs the direction of a vector that has only zeros here; " +
+				"it is computed from " + fieldsOf(n))
+		}
 		if n.Op != Require {
 			continue
 		}
@@ -72,17 +82,21 @@ func (r Results) CheckRequired(nodes []*Node) error {
 // OutOfRange returns the refusal of a request for which a node leaves its range. It names the
 // fields for a client's user, and the line only in the author's test.
 func OutOfRange(n *Node, value, limits interval.Interval) error {
+	text := "the formula accepts " + limits.String() + " for a value that is " + value.String() +
+		" here; it is computed from " + fieldsOf(n)
+	if n.Site != nil {
+		text = n.Site.String() + ": " + text + "; to move it into the range instead, use Clamp"
+	}
+	return errors.New(text)
+}
+
+// fieldsOf lists the fields from which a node is computed.
+func fieldsOf(n *Node) string {
 	var names []string
 	for _, source := range n.Formula.Reach([]*Node{n}, nil) {
 		if source.Op == Input {
 			names = append(names, source.Field.Name)
 		}
 	}
-
-	text := "the formula accepts " + limits.String() + " for a value that is " + value.String() +
-		" here; it is computed from " + strings.Join(names, ", ")
-	if n.Site != nil {
-		text = n.Site.String() + ": " + text + "; to move it into the range instead, use Clamp"
-	}
-	return errors.New(text)
+	return strings.Join(names, ", ")
 }

@@ -5,6 +5,9 @@ import "github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 func (r Results) whyUndefined(n *Node, i int) string {
 	const fix = "; narrow the ranges of the inputs, Clamp the value, or use the result of Require, " +
 		"which refuses such requests; an If does not help, because it computes both options"
+	if n.Op == Normalize {
+		return whyNoDirection(n.Operands[0])
+	}
 	if !n.Op.Elementwise() {
 		return "this value can exceed the largest 64-bit float" + fix
 	}
