@@ -99,7 +99,7 @@ func TestVectorsWithoutADirectionAreRefused(t *testing.T) {
 	}
 
 	_, err := calc.Plan(define, guest.Entries{"table:t": "name,a,b\nr,1,0\ns,0,0\n"})
-	if !strings.Contains(fmt.Sprint(err), "of t has only zeros") {
+	if !strings.Contains(fmt.Sprint(err), `row "s" of t has only zeros`) {
 		t.Errorf("a row of zeros gives %v", err)
 	}
 
@@ -122,15 +122,20 @@ func TestVectorsWithoutADirectionAreRefused(t *testing.T) {
 func TestRangesOfUnitVectorsAreNotTrustedTooFar(t *testing.T) {
 	for want, formula := range map[string]func(x calc.Value) calc.Value{
 		"-1 to 1 and a rounding error more": func(x calc.Value) calc.Value {
-			return x.Dot([]float64{0.6, 0.8}).Decrypt(1).Acos()
+			return calc.Encrypt(x).Dot([]float64{0.6, 0.8}).Decrypt(1).Acos()
 		},
 		// The errors of decrypted elements can lengthen their vector.
 		"Asin can be 0 to 1.8,": func(x calc.Value) calc.Value {
-			return x.Decrypt(1).Square().Sum().Mul(0.9).Asin()
+			return calc.Encrypt(x).Decrypt(1).Square().Sum().Mul(0.9).Asin()
+		},
+		// So can a peak that the samples have missed, although no element leaves its range.
+		"Asin can be 0 to 1.6,": func(x calc.Value) calc.Value {
+			scaled := x.Mul(x.At(0).Map(math.Abs))
+			return calc.Encrypt(scaled).Square().Sum().Decrypt(1).Mul(0.8).Asin()
 		},
 	} {
 		_, err := calc.Plan(func(b *calc.Brain) {
-			b.Answer("y", formula(calc.Encrypt(b.Array("x", 2, -1, 1, "").Normalize())), "")
+			b.Answer("y", formula(b.Array("x", 2, -1, 1, "").Normalize()), "")
 		}, nil)
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %s", err, want)

@@ -58,8 +58,8 @@ func TestRoundingCoversTheReductionOfTheOperand(t *testing.T) {
 		op      Op
 		x, want float64
 	}{
-		{Sin, 245850922, 6.1180653830011166e-09},
-		{Cos, 122925461, -3.0590326915005583e-09},
+		{Sin, 1462023374.7037745, -3.92911782714329e-08},
+		{Cos, 603035126.5595558, 3.0891915268211095e-10},
 		{NormalCDF, -35, 1.1249107064724062e-268},
 	} {
 		got := unaryTrend(c.op, interval.Point(c.x))

@@ -3,6 +3,7 @@ package formula
 import (
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 )
@@ -123,7 +124,11 @@ func (s *norms) derived(n *Node) float64 {
 	switch n.Op {
 	case Normalize:
 		return 1
-	case Encrypt, Slice, Abs:
+	case Encrypt: // A client checks only the range of each element.
+		if !restsOnSamples(n) {
+			return norm(0)
+		}
+	case Slice, Abs:
 		return s.of(n.Operands[0])
 	case Require: // A decrypted operand is clamped, which can lengthen it.
 		if n.Place != Decrypted {
@@ -148,6 +153,13 @@ func (s *norms) derived(n *Node) float64 {
 	return math.Inf(1)
 }
 
+// restsOnSamples reports whether a Map whose samples have missed a peak can lengthen a node.
+func restsOnSamples(n *Node) bool {
+	isNormalize := func(n *Node) bool { return n.Op == Normalize }
+	isMap := func(n *Node) bool { return n.Op == Map && n.Place != Constant }
+	return slices.ContainsFunc(n.Formula.Reach([]*Node{n}, isNormalize), isMap)
+}
+
 // repeated bounds the norm of an operand that is repeated to a length.
 func (s *norms) repeated(operand *Node, length int) float64 {
 	return s.of(operand) * math.Sqrt(float64(length/operand.Length))
@@ -163,10 +175,10 @@ func (r Results) hasOnlyZeros(n *Node) bool { return Hull(r[n.ID]) == interval.P
 
 // whyNoDirection describes a vector of zeros that the build is to normalize.
 func whyNoDirection(vector *Node) string {
-	for _, t := range vector.Formula.Tables {
-		if slices.Contains(t.Rows, vector) {
-			return "a row of " + t.File + " has only zeros, and so no direction for Normalize; remove it"
-		}
+	if t := vector.Table; t != nil {
+		name := t.Content.Names[vector.Start/len(t.Content.Columns)]
+		return "row " + strconv.Quote(name) + " of " + t.File + " has only zeros, and so no direction " +
+			"for Normalize; remove the row"
 	}
 	return "this vector has only zeros, and so no direction for Normalize; correct its numbers"
 }

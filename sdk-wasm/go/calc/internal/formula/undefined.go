@@ -34,7 +34,8 @@ func (r Results) whyUndefined(n *Node, i int) string {
 		return "the argument of Map can be " + first + ", and the function is not finite in all of " +
 			"that range" + fix
 	default:
-		return "the operand can be " + first + ", and the result can exceed the largest 64-bit float" + fix
+		return "the operand can be " + first + ", and the result can exceed the largest 64-bit " +
+			"float" + fix
 	}
 }
 
