@@ -53,16 +53,22 @@ func splitNorm(vector []interval.Interval) (largest, root float64) {
 type norms struct {
 	results Results
 	// bounds has those that were needed so far, by the ID of their nodes, and else 0. It is nil
-	// before the first Normalize, since until then no norm says more than the ranges.
+	// as long as no norm says more than the ranges.
 	bounds []float64
 }
 
 // narrow applies the inequality of Cauchy and Schwarz to a node whose ranges were just computed. It
 // fails if the node normalizes numbers of the build that are all 0.
 func (s *norms) narrow(n *Node) {
-	if n.Op == Normalize {
+	switch {
+	case n.Op == Normalize:
 		s.admit(n)
+	case n.Op == Require:
+		s.require(n)
+	case n.Uncentred() != nil:
+		s.begin()
 	}
+
 	if n.Op != Sum || s.bounds == nil {
 		return
 	}
@@ -83,10 +89,14 @@ func (s *norms) narrow(n *Node) {
 	}
 }
 
-func (s *norms) admit(n *Node) {
+func (s *norms) begin() {
 	if s.bounds == nil {
 		s.bounds = make([]float64, len(s.results))
 	}
+}
+
+func (s *norms) admit(n *Node) {
+	s.begin()
 	if n.Place <= Model && s.results.hasOnlyZeros(n.Operands[0]) {
 		FailAt(n.Site, whyNoDirection(n.Operands[0]))
 	}
@@ -141,6 +151,9 @@ func (s *norms) derived(n *Node) float64 {
 		}
 		return joined
 	case Add, Sub:
+		if x := n.Uncentred(); x != nil {
+			return min(s.centred(x), norm(0)+norm(1))
+		}
 		return norm(0) + norm(1)
 	case Mul:
 		return min(norm(0)*sizes(1).High, norm(1)*sizes(0).High)

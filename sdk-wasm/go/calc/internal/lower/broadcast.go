@@ -14,7 +14,7 @@ const (
 	denseMax = 1 << 14
 )
 
-// A repetition is a node of one element that is used in a vector of some length.
+// A repetition is a node that is used in a vector of some length.
 type repetition struct {
 	node   *formula.Node
 	length int

@@ -32,7 +32,7 @@ type accumulator struct {
 // isLinear reports whether a node is a weighted sum of its operands' elements.
 func (l *lowering) isLinear(n *formula.Node) bool {
 	switch {
-	case l.isCurve(n):
+	case l.isCurve(n), l.covaried(n) != nil:
 		return false
 	case n.Op == formula.Mul:
 		return l.known[n.Operands[0].ID] || l.known[n.Operands[1].ID]

@@ -76,10 +76,12 @@ type lowering struct {
 	// forms has those of a node until its last use, and terms counts the terms in all of them.
 	forms [][]form
 	terms int
-	// products, sums and broadcasts remember what has been emitted.
+	// These remember what has been emitted.
 	products   map[[2]*register]*register
 	sums       map[*register]*register
 	broadcasts map[repetition]form
+	factors    map[repetition][]form
+	means      map[*formula.Node][]form
 	// symbols counts the symbols of all roundings so far.
 	symbols int
 	// secrets counts the secret constants so far.
@@ -99,6 +101,8 @@ func Lower(f *formula.Formula, choices Choices, reveal bool) *Result {
 		products:   make(map[[2]*register]*register),
 		sums:       make(map[*register]*register),
 		broadcasts: make(map[repetition]form),
+		factors:    make(map[repetition][]form),
+		means:      make(map[*formula.Node][]form),
 	}
 	if reveal {
 		l.tables = f.TableRanges()
@@ -129,6 +133,8 @@ func (l *lowering) sources(n *formula.Node) []*formula.Node {
 		return nil
 	case l.isCurve(n):
 		return []*formula.Node{l.chains[n.ID].base}
+	case l.covaried(n) != nil:
+		return l.covaried(n)
 	case n.Op == formula.Mixture:
 		return n.Operands[:1]
 	default:
@@ -143,6 +149,9 @@ func (l *lowering) lower(n *formula.Node) []form {
 		return l.input(n)
 	case l.isCurve(n):
 		return l.settleAll(n, l.series(l.formsOf(l.chains[n.ID].base), l.curve(n)))
+	case l.covaried(n) != nil:
+		vectors := l.covaried(n)
+		return l.settleAll(n, l.covariance(vectors[0], vectors[1]))
 	case l.isLinear(n):
 		return l.linear(n)
 	case n.Op.Elementwise():
@@ -188,16 +197,11 @@ func (l *lowering) constant(n *formula.Node, i int) weight {
 
 // arithmetic lowers an elementwise operation that is neither a curve nor linear.
 func (l *lowering) arithmetic(n *formula.Node) []form {
-	left := l.repeated(n.Operands[0], n.Length)
-	if n.Op == formula.Square {
-		return l.square(left)
+	left, right := n.Operands[0], n.Operands[len(n.Operands)-1]
+	if n.Op == formula.Mul || n.Op == formula.Square {
+		return l.multiply(left, right, n.Length)
 	}
-
-	right := l.repeated(n.Operands[1], n.Length)
-	if n.Op == formula.Mul {
-		return l.multiply(left, right)
-	}
-	return l.extreme(left, right, n.Op)
+	return l.extreme(l.repeated(left, n.Length), l.repeated(right, n.Length), n.Op)
 }
 
 // extreme lowers Max and Min, which are the mean plus or minus half of the distance.

@@ -1,7 +1,11 @@
 package lower
 
 import (
+	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/series"
 )
 
 const (
@@ -9,24 +13,40 @@ const (
 	factorMax = 64
 	// cancelledPart is the least part of its terms to which an element of a factor is scaled.
 	cancelledPart = 0x1p-10
+	// narrowness is how much wider than a factor its terms must be for [lowering.pinned] to pay.
+	narrowness = 4
 )
 
-func (l *lowering) square(forms []form) []form {
-	factor := l.factor(forms)
-	return l.product(factor, factor)
-}
+// multiply returns the products of two nodes that are repeated to a length.
+func (l *lowering) multiply(a, b *formula.Node, length int) []form {
+	left, right := l.repeated(a, length), l.repeated(b, length)
 
-func (l *lowering) multiply(left, right []form) []form {
 	switch {
 	case isConstant(right):
-		return zip(left, right, func(a, b form) form { return a.times(b.constant).withBulk(a, b) })
+		return zip(left, right, func(f, g form) form { return f.times(g.constant).withBulk(f, g) })
 	case isConstant(left):
-		return l.multiply(right, left)
+		return l.multiply(b, a, length)
 	case slices.EqualFunc(left, right, form.equal):
-		return l.square(left)
+		factor := l.factorOf(a, length)
+		squares := l.product(factor, factor)
+
+		// The two may still round differently in the formula.
+		for i := range squares {
+			squares[i] = squares[i].withBulk(left[i], right[i])
+		}
+		return squares
 	default:
-		return l.product(l.factor(left), l.factor(right))
+		return l.product(l.factorOf(a, length), l.factorOf(b, length))
 	}
+}
+
+// factorOf returns a node as a factor of that length, and stores it only once.
+func (l *lowering) factorOf(n *formula.Node, length int) []form {
+	key := repetition{n, length}
+	if l.factors[key] == nil {
+		l.factors[key] = l.factor(l.repeated(n, length))
+	}
+	return l.factors[key]
 }
 
 func isConstant(forms []form) bool {
@@ -44,6 +64,9 @@ func (f form) withBulk(a, b form) form {
 
 // factor returns the same numbers as aligned forms.
 func (l *lowering) factor(forms []form) []form {
+	if l.choices.Boost && len(forms) == 1 && forms[0].isNarrow() {
+		return l.pinned(forms[0])
+	}
 	if r := aligned(forms); r != nil && r.magnitude() <= factorMax {
 		return forms
 	}
@@ -57,7 +80,21 @@ func (l *lowering) factor(forms []form) []form {
 		}
 		scales[i] = scaleFor(reach, l.gain(), false).withRoomFor(l.gain(), f)
 	}
-	return l.store(forms, scales)
+	return l.store(forms, unified(scales))
+}
+
+// isNarrow reports whether a form's range is a small part of what its terms suggest.
+func (f form) isNarrow() bool {
+	return narrowness*f.reach().Sub(f.constant.limits).Magnitude() < f.spread()
+}
+
+// pinned passes a number through a series of degree 1. The compiler multiplies the other factor's
+// error by the largest value that it thinks possible, and only a series tells it of a range.
+func (l *lowering) pinned(f form) []form {
+	argument, scale, drift := l.argument([]form{f})
+
+	errors := deviation{floatError * f.bulk}.plus(math.Abs(scale.Factor), drift)
+	return l.emitSeries(argument, series.Series{scale.Offset, scale.Factor}, f.exact, errors)
 }
 
 // product multiplies aligned forms. It multiplies out (a + b*u)(c + d*v), so that u*v is the only

@@ -41,6 +41,22 @@ func scaleFor(values interval.Interval, gain float64, centred bool) Scale {
 	return Scale{0, values.Magnitude() * room / gain}
 }
 
+// unified returns one scale for all elements if theirs differ only in the last digits. Their
+// weights then stay equal, so that a mean of them is a sum.
+func unified(scales []Scale) []Scale {
+	const alike = 0x1p-30
+
+	common := scales[0]
+	for _, s := range scales {
+		if math.Abs(s.Offset-common.Offset)+math.Abs(s.Factor-common.Factor) > alike*common.Factor {
+			return scales
+		}
+	}
+
+	common.Factor *= 1 + 4*alike
+	return slices.Repeat([]Scale{common}, len(scales))
+}
+
 // withRoomFor widens a scale that fills a register up to gain, if some forms have so many constants
 // that their rounding needs more than the usual room.
 func (s Scale) withRoomFor(gain float64, forms ...form) Scale {
@@ -156,7 +172,16 @@ func roundingOf(f form) float64 {
 // storePrecisely is like store for a register that must stay within a small bound. Each rotation of
 // a sum leaves a node some room, which [Choices.Boost] shrinks together with the sum.
 func (l *lowering) storePrecisely(forms []form, scales []Scale, bound float64) []form {
-	if l.choices.Boost && aligned(forms) == nil {
+	boost := l.choices.Boost && aligned(forms) == nil
+	if boost && len(forms) == 1 {
+		// A sum is as large as its terms make it, and no rounded constant multiplies them.
+		summed := l.summed(forms[0])
+		inVector := func(t term) bool { return len(t.register.slots) > 1 }
+		boost = len(summed.terms) == len(forms[0].terms) || slices.ContainsFunc(summed.terms, inVector)
+		forms = []form{summed}
+	}
+
+	if boost {
 		large := slices.Clone(scales)
 		for i := range large {
 			large[i].Factor *= bound / boostGain
