@@ -68,7 +68,7 @@ func TestSqueezingHalvesAFilter(t *testing.T) {
 
 	chosen := b.trials[0]
 	options := squeeze.OptionsFor(chosen.manifest, nil)
-	options.Passes = squeeze.Passes{}
+	options.Without = squeeze.Passes()
 	baseline := squeeze.Work(sure(squeeze.Preview(chosen.program, chosen.model, options)))
 
 	if constants := len(b.Model) / 8; constants > samples+taps || 2*chosen.work > baseline {
@@ -77,9 +77,7 @@ func TestSqueezingHalvesAFilter(t *testing.T) {
 }
 
 func TestBetaOfAStockReachesItsAccuracy(t *testing.T) {
-	if !slowtest.Or(false, true) {
-		t.Skip("it compiles series in the largest parameter set")
-	}
+	slowtest.Only(t)
 
 	b := sure(nativePlanner(func(b *calc.Brain) {
 		x := calc.Encrypt(b.Array("market", 250, -0.1, 0.1, ""))
