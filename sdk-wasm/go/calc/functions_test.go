@@ -121,9 +121,6 @@ func TestVectorsWithoutADirectionAreRefused(t *testing.T) {
 
 func TestRangesOfUnitVectorsAreNotTrustedTooFar(t *testing.T) {
 	for want, formula := range map[string]func(x calc.Value) calc.Value{
-		"-1 to 1 and a rounding error more": func(x calc.Value) calc.Value {
-			return calc.Encrypt(x).Dot([]float64{0.6, 0.8}).Decrypt(1).Acos()
-		},
 		// The errors of decrypted elements can lengthen their vector.
 		"Asin can be 0 to 1.8,": func(x calc.Value) calc.Value {
 			return calc.Encrypt(x).Decrypt(1).Square().Sum().Mul(0.9).Asin()

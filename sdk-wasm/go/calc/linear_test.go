@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -368,5 +369,39 @@ func TestSecretFilterHasAConstantForEachPosition(t *testing.T) {
 	}
 	if report := p.response["report"]; !strings.Contains(report, `"count":256,"offsets":[1]`) {
 		t.Errorf("got %s", report)
+	}
+}
+
+func TestRoundingBeyondADomainIsNoMistake(t *testing.T) {
+	p, err := Plan(func(b *Brain) {
+		z := b.Array("z", 20, -1, 1, "")
+		squares := Encrypt(z).Square()
+
+		variance := squares.At(0)
+		for i := 1; i < z.Len(); i++ {
+			variance = variance.Add(squares.At(i).Sub(variance).Mul(0.06))
+		}
+		b.Answer("volatility", variance.Decrypt(1).Sqrt(), "")
+
+		direction := b.Constant(slices.Repeat([]float64{1}, 20)...).Normalize()
+		b.Answer("angle", Encrypt(z.Normalize()).Dot(direction).Decrypt(1).Acos(), "")
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	request := Request{"z": slices.Repeat([]float64{-0.3}, 20)}
+	checkAnswer(t, p, request, 1e-4, map[string]float64{"volatility": 0.3, "angle": math.Pi})
+}
+
+func TestSpikeOfAMapIsNotMovedIntoADomain(t *testing.T) {
+	spike := func(v float64) float64 { return map[bool]float64{false: v, true: -1}[v == 0.12345] }
+
+	_, err := ExactWith(func(b *Brain) {
+		root := b.Number("x", 0, 1, "").Map(spike).Mul(2).Sqrt()
+		b.Answer("y", Encrypt(root).Decrypt(1), "")
+	}, "", Request{"x": 0.12345})
+	if err == nil {
+		t.Error("the root of -2 has an answer")
 	}
 }

@@ -129,7 +129,7 @@ func (n *Node) Apply(a, b interval.Interval, steps int) interval.Interval {
 	case Square:
 		return a.Square()
 	case Sqrt:
-		return a.Rising(math.Sqrt)
+		return a.Clamp(n.domain()).Rising(math.Sqrt)
 	case Exp:
 		return a.Rising(math.Exp)
 	case Log:
@@ -149,9 +149,9 @@ func (n *Node) Apply(a, b interval.Interval, steps int) interval.Interval {
 	case Cos:
 		return a.Cos()
 	case Asin:
-		return a.Monotone(asin, within(math.Pi/2))
+		return a.Clamp(n.domain()).Monotone(asin, within(math.Pi/2))
 	case Acos:
-		return a.Monotone(acos, interval.Interval{High: math.Pi})
+		return a.Clamp(n.domain()).Monotone(acos, interval.Interval{High: math.Pi})
 	case Atan:
 		return a.Monotone(math.Atan, within(math.Pi/2))
 	case Tanh:

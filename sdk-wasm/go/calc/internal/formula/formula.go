@@ -58,6 +58,8 @@ type Node struct {
 	Place    Place
 	// Secret reports that the value depends on a secret table.
 	Secret bool
+	// mapped reports that an operand depends on a Map, whose range is only sampled.
+	mapped bool
 	Site   Site
 
 	Values []float64
@@ -83,6 +85,7 @@ func (f *Formula) AppendAt(n *Node, site Site) *Node {
 	n.Site = site
 	for _, operand := range n.Operands {
 		n.Secret = n.Secret || operand.Secret
+		n.mapped = n.mapped || operand.mapped || operand.Op == Map
 	}
 
 	f.Nodes = append(f.Nodes, n)

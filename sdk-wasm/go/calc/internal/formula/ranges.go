@@ -21,7 +21,7 @@ func (f *Formula) Ranges() Results {
 
 	for _, n := range f.Nodes {
 		for i, r := range ranges[n.ID] {
-			if !r.Finite() {
+			if ranges.isUndefined(n, i) {
 				FailAt(n.Site, ranges.whyUndefined(n, i)+ranges.growthBefore(n))
 			}
 			if n.Op == Require {

@@ -1,6 +1,43 @@
 package formula
 
-import "github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+import (
+	"math"
+
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
+)
+
+// overshoot is the part of its size by which a range may leave a domain through rounding alone.
+const overshoot = 0x1p-30
+
+// domain returns the arguments of a function that is finite at their ends, and otherwise all
+// numbers. An argument is moved into it: rounding takes the cosine of two equal vectors just beyond
+// 1, and a smoothed variance just below 0.
+//
+// That is right only because [Formula.Ranges] refuses any larger step, which it cannot see after a
+// Map.
+func (n *Node) domain() interval.Interval {
+	switch {
+	case !n.mapped && n.Op == Sqrt:
+		return interval.Interval{High: math.Inf(1)}
+	case !n.mapped && (n.Op == Asin || n.Op == Acos):
+		return within(1)
+	default:
+		return within(math.Inf(1))
+	}
+}
+
+// isUndefined reports whether element i of a node has no finite value for some request.
+func (r Results) isUndefined(n *Node, i int) bool {
+	if !r.At(n, i).Finite() {
+		return true
+	}
+	if !n.Op.Elementwise() {
+		return false
+	}
+
+	argument := r.At(n.Operands[0], i)
+	return !n.domain().Widen(overshoot * argument.Magnitude()).Contains(argument)
+}
 
 func (r Results) whyUndefined(n *Node, i int) string {
 	const fix = "; narrow the ranges of the inputs, Clamp the value, or use the result of Require, " +
@@ -47,11 +84,7 @@ func whyNoAngle(op Op, argument interval.Interval) string {
 		name = "Acos"
 	}
 
-	reach := argument.String()
-	if interval.Text(argument.Magnitude()) == "1" {
-		reach += " and a rounding error more"
-	}
-	return "the argument of " + name + " can be " + reach + ", but must lie from -1 to 1; if its " +
-		"real values do, write Clamp(-1, 1)." + name + "(), and otherwise narrow the ranges of the " +
-		"inputs, or refuse such requests with Require"
+	return "the argument of " + name + " can be " + argument.String() + ", but must lie from -1 to " +
+		"1; if its real values do, write Clamp(-1, 1)." + name + "(), and otherwise narrow the ranges " +
+		"of the inputs, or refuse such requests with Require"
 }
