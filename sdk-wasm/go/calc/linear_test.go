@@ -339,6 +339,17 @@ func TestDecryptedElementsAreUnrelated(t *testing.T) {
 	}
 }
 
+func TestSampledRelationEndsAtEncrypt(t *testing.T) {
+	_, err := Plan(func(b *Brain) {
+		x := b.Number("x", 0, 10, "")
+		shifted := Encrypt(x.Map(math.Tanh).Add(1).Add(x))
+		b.Answer("y", shifted.Sub(Encrypt(x)).Log().Decrypt(1), "")
+	}, nil)
+	if err == nil || !strings.Contains(err.Error(), "must be above 0") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestExplodingRangeNamesItsLine(t *testing.T) {
 	var line string
 	_, err := Plan(func(b *Brain) {
@@ -360,14 +371,14 @@ func TestSecretFilterHasAConstantForEachPosition(t *testing.T) {
 	define := func(b *Brain) {
 		x := Encrypt(b.Array("z", 200, 40, 400, ""))
 		tap := b.SecretTable("t", -1, 1).Row("tap")
-		b.Answer("y", x.Slice(1, 200).Mul(tap).Square().Sum().Decrypt(1), "")
+		b.Answer("y", x.Slice(1, 200).Add(x.Slice(0, 199)).Mul(tap).Square().Sum().Decrypt(1), "")
 	}
 
 	p, err := Plan(define, guest.Entries{"table:t": "name,x\ntap,0.5"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if report := p.response["report"]; !strings.Contains(report, `"count":256,"offsets":[1]`) {
+	if report := p.response["report"]; !strings.Contains(report, `"count":512,"offsets":[0,1]`) {
 		t.Errorf("got %s", report)
 	}
 }

@@ -105,7 +105,13 @@ func (e *enclosure) follow(n *Node) {
 // and an operation must be defined for these too.
 func (e *enclosure) moved(n *Node) []affine.Form {
 	switch n.Op {
-	case Encrypt, Condition:
+	case Condition:
+		return e.formsOf(n.Operands[0])
+
+	case Encrypt: // Clients check each element for a peak that samples have missed, but no relation.
+		if n.mapped {
+			return nil
+		}
 		return e.formsOf(n.Operands[0])
 
 	case Slice:
