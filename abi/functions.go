@@ -258,17 +258,16 @@ func curvesFunction() Function {
 	}
 }
 
-// deepFunctions returns the rows of the functions that need a parameter set for bootstrapping.
+// deepFunctions returns the rows of the functions that came with bootstrapping.
 func deepFunctions() []Function {
-	const needs = "It needs the parameter set ckks-16b, and a module that imports it needs cluster " +
-		"level 6. "
 	return []Function{
 		{
 			Name: "bound", Params: with(handles("a"), Param{"bound", I32}), Result: I64,
 			Phases: PhaseInfer, Cost: CostNode,
 			Doc: "Returns the slot vector a, and declares that no element exceeds bound, from 1 to " +
 				"65536, in absolute value. The compiler may bootstrap the value here and nowhere else, " +
-				"with an error proportional to bound. " + needs + "Errors: handle, type, range, limit.",
+				"with an error proportional to bound. It needs the parameter set ckks-16b, and a " +
+				"module that imports it needs cluster level 6. Errors: handle, type, range, limit.",
 		},
 		{
 			Name: "diagonals",
@@ -282,7 +281,8 @@ func deepFunctions() []Function {
 				"v_k; both counts are powers of two up to n, and a repeat of 0 makes v_k 1. For i below " +
 				"n, w[i] is the sum over k of u_k[i / (n/blocks)] * v_k[i mod repeat] * " +
 				"a[(i + offsets[k]) mod p]. Element j of the result is the sum of the w[i] with " +
-				"i mod r = j. " + needs + "Errors: fault, handle, type, range, depth, limit.",
+				"i mod r = j. Importing it needs cluster level 6, and calling it outside ckks-16b " +
+				"needs level 9. Errors: fault, handle, type, range, depth, limit.",
 		},
 	}
 }

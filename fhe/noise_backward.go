@@ -43,10 +43,9 @@ func (m *meanWalk) backward(out PlanOutput) (meanError, bool) {
 
 	var worst meanError
 	for value := range values {
-		weights := make(profile, values)
-		weights[value] = magRatio(uint64(out.Period), uint64(m.plan.Params.Slots()))
+		share := magRatio(uint64(out.Period), uint64(m.plan.Params.Slots()))
 
-		e, ok := m.pass(out.Reg, weights)
+		e, ok := m.pass(out.Reg, &weights{period: values, nonzero: []weight{{value, share}}})
 		if !ok {
 			return meanError{}, false
 		}
@@ -57,9 +56,9 @@ func (m *meanWalk) backward(out PlanOutput) (meanError, bool) {
 }
 
 // pass bounds the error of a weighted sum of a register's elements.
-func (m *meanWalk) pass(output Reg, weights profile) (meanError, bool) {
-	pending := pendingWeights{of: make(map[Reg]profile)}
-	pending.add(output, weights, copyLink().a)
+func (m *meanWalk) pass(output Reg, start *weights) (meanError, bool) {
+	pending := pendingWeights{of: make(map[Reg]*weights)}
+	pending.add(output, start, copyLink().a)
 
 	var e meanError
 	for i, s := range slices.Backward(m.plan.Steps) {
@@ -73,7 +72,7 @@ func (m *meanWalk) pass(output Reg, weights profile) (meanError, bool) {
 
 		e.fixed = e.fixed.add(m.dot(g, l.fixed))
 		if l.room != (mag{}) {
-			e.room = e.room.add(l.room.mul(m.dot(g, g).shift(-1).sqrt()))
+			e.room = e.room.add(l.room.mul(m.squares(g).shift(-1).sqrt()))
 		}
 
 		pending.add(s.A, g, l.a)
@@ -95,47 +94,62 @@ func (m *meanWalk) pass(output Reg, weights profile) (meanError, bool) {
 	return e, true
 }
 
-// dot returns the sum of the products of two profiles over all elements of the ring.
-func (m *meanWalk) dot(a, b profile) mag {
-	if len(b) == 1 && b[0] == (mag{}) {
+// dot returns the sum of the products of weights and a profile over all elements of the ring.
+func (m *meanWalk) dot(g *weights, p profile) mag {
+	if len(p) == 1 && p[0] == (mag{}) {
 		return mag{}
 	}
 
-	period, sum := max(len(a), len(b)), mag{}
-	for i := range period {
-		sum = sum.add(a.at(i).mul(b.at(i)))
+	g, sum := g.repeated(len(p)), mag{}
+	for _, w := range g.nonzero {
+		sum = sum.add(w.size.mul(p.at(w.at)))
 	}
 
-	return sum.mul(magRatio(uint64(m.plan.Params.Slots()), uint64(period*m.places)))
+	return sum.mul(m.repetitions(g.period))
 }
 
-// pendingWeights has the weights of the registers whose steps a pass has not reached yet.
+// squares returns the sum of the squares of weights over all elements of the ring.
+func (m *meanWalk) squares(g *weights) mag {
+	var sum mag
+	for _, w := range g.nonzero {
+		sum = sum.add(w.size.square())
+	}
+
+	return sum.mul(m.repetitions(g.period))
+}
+
+// repetitions returns how often a period of elements fits into the ring.
+func (m *meanWalk) repetitions(period int) mag {
+	return magRatio(uint64(m.plan.Params.Slots()), uint64(period*m.places))
+}
+
+// pendingWeights has the weights of the registers whose steps a pass has not reached yet. entries
+// is the sum of their periods.
 type pendingWeights struct {
-	of      map[Reg]profile
+	of      map[Reg]*weights
 	entries int
 }
 
 // take removes the weights of a register. They are nil if the sum does not depend on it.
-func (p *pendingWeights) take(r Reg) profile {
-	weights := p.of[r]
-	p.entries -= len(weights)
-	delete(p.of, r)
+func (p *pendingWeights) take(r Reg) *weights {
+	g := p.of[r]
+	if g != nil {
+		p.entries -= g.period
+		delete(p.of, r)
+	}
 
-	return weights
+	return g
 }
 
 // add adds the weights that reach a register through a gain.
-func (p *pendingWeights) add(r Reg, weights, gain profile) {
-	sum := p.take(r)
-	switch {
-	case sum != nil:
-		sum = sum.plusProduct(weights, gain)
-	case len(gain) == 1 && gain[0] == magOf(1, 0):
-		sum = weights
-	default:
-		sum = combine(weights, gain, mag.mul)
+func (p *pendingWeights) add(r Reg, g *weights, gain profile) {
+	g = g.times(gain)
+
+	before := p.take(r)
+	if before != nil {
+		g = before.plus(g)
 	}
 
-	p.of[r] = sum
-	p.entries += len(sum)
+	p.of[r] = g
+	p.entries += g.period
 }

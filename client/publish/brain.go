@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -38,7 +39,7 @@ func (c *Client) PublishSealedBrain(
 	if err != nil {
 		return nil, err
 	}
-	if err := checkSealedLevel(manifest, int(d.conn.Status.GetLevel())); err != nil {
+	if err := checkSealedLevel(f, int(d.conn.Status.GetLevel())); err != nil {
 		return nil, err
 	}
 	d.module = module
@@ -50,18 +51,23 @@ func (c *Client) PublishSealedBrain(
 }
 
 // checkSealedLevel refuses a sealed Brain that needs a higher level than a cluster has.
-func checkSealedLevel(m *abi.Manifest, has int) error {
-	if has >= m.Level() {
+func checkSealedLevel(f *face.Module, has int) error {
+	m := f.Manifest
+	need := m.Level()
+	if f.Row != nil && f.Row.Compiler == string(squeeze.VersionDiagonals) {
+		need = max(need, level.Diagonals)
+	}
+	if has >= need {
 		return nil
 	}
 	fix := "upgrade all nodes and run `cerberus cluster upgrade`"
 	switch {
-	case m.Level() > level.Forests: // No import needs such a level.
+	case need > level.Forests: // No import needs such a level.
 	case m.Params == abi.ParamsForest:
 		fix += ", or import the model again with --grid 1024, which makes its answers approximate"
 	case m.StatesErrors():
 		fix += ", or import the model again with --outside refuse, which refuses unusual rows"
 	}
 	return fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: %s", client.ErrRefused, has,
-		m.Name, m.Level(), fix)
+		m.Name, need, fix)
 }

@@ -10,7 +10,7 @@ import (
 // VersionBackward makes the Plans of [Version6] and [VersionCalc], and admits them by the bound on
 // a decoded value: see [fhe.Compiled.Backward]. It is only the name of Plans that miss their
 // manifest's tolerance without it, so programs that lack it can still use all others. A later
-// version that changes Plans needs another such name.
+// version that changes Plans needs another such name, unless it has this rule from the start.
 const VersionBackward Version = "cerberus-squeeze/11-backward"
 
 func backwardRules() *rules {
@@ -20,13 +20,8 @@ func backwardRules() *rules {
 	return r
 }
 
-// PlanLevel returns the lowest cluster level at which all nodes make and admit a Plan, beyond what
-// its manifest and its module's imports need.
+// PlanLevel returns the lowest cluster level at which nodes admit a Plan by its noise.
 func PlanLevel(c *fhe.Compiled) int {
-	one, _ := Version(c.Squeezer).one()
-	if one == VersionDiagonals {
-		return level.Diagonals
-	}
 	if c.Backward {
 		return level.BackwardBounds
 	}

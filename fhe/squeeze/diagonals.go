@@ -81,27 +81,27 @@ func (l *lowerer) deepMatrix(m matrix, frac int, x valueID) valueID {
 // diagonals lowers [fhe.NodeDiagonals]. It keeps diagonals that are zero, so the steps depend only
 // on the offsets.
 func (l *lowerer) diagonals(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error) {
-	d, in, result := n.Diagonals, l.prog.Nodes[n.A].Type, n.Type.Period()
-	period, repeat := max(in.Period(), result), max(d.Repeat, 1)
-	deep := l.prog.Params.Bootstraps()
-	if !deep { // a linearMap counts its own reads
-		l.reads += len(d.Offsets) * (period*l.places + d.Repeat)
-	}
-	if l.reads > constantReadsMax {
-		return nil, errConstantReads()
-	}
-
 	t, err := l.diagonalTables(id, n)
 	if err != nil {
 		return nil, err
 	}
 
+	d, in, result := n.Diagonals, l.prog.Nodes[n.A].Type, n.Type.Period()
+	period, repeat := max(in.Period(), result), max(d.Repeat, 1)
+
 	// The operand's padding is zero but for its noise, which a zero weight removes as well.
-	size, operandMask, used := ceilLog2(period/d.Blocks), in.Period()-1, in.Length
+	deep, used := l.prog.Params.Bootstraps(), in.Length
 	if deep {
 		used = in.Period()
 	}
+
+	scalars := !deep && d.Blocks == 1 && d.Repeat == 0 && d.Length == result
+	size, operandMask := ceilLog2(period/d.Blocks), in.Period()-1
 	diagonal := func(k, turn int) int {
+		if scalars { // The error of a constant's encoding grows with its period.
+			return l.graph.constant(fhe.ArrangeSlots, 1, t.blocks[k:][:1], t.frac)
+		}
+
 		u, v, values := t.blocks[k*d.Blocks:], t.repeats[k*repeat:], make([]int64, period)
 		for i := range values {
 			if i&(result-1) < d.Length && (i+d.Offsets[k])&operandMask < used {
@@ -143,8 +143,15 @@ func (l *lowerer) diagonalTables(id fhe.NodeID, n fhe.Node) (t diagonalTables, e
 	if d.Repeat == 0 {
 		t.repeats, frac = slices.Repeat([]int64{1}, len(d.Offsets)), 0
 	}
+	deep := l.prog.Params.Bootstraps()
+	if d.Repeat == 0 && !deep {
+		return t, nil
+	}
 	t.shift = max(0, widestBits(t.blocks)+widestBits(t.repeats)-62, t.frac+frac-abi.FracBitsMax)
-	if t.frac += frac - t.shift; t.frac < 0 || t.shift > 64 {
+	t.frac += frac - t.shift
+
+	// A noise bound allows only for a rounding to the most fractional bits.
+	if t.frac < 0 || t.shift > 64 || !deep && t.shift > 0 && t.frac < abi.FracBitsMax {
 		return t, fmt.Errorf("%w: the values of the table are too wide; use fewer bits", fhe.ErrRange)
 	}
 	return t, nil

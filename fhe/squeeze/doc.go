@@ -34,6 +34,9 @@
 // Chebyshev series are evaluated in a scaled basis, alone or in pairs (scaled_choice.go,
 // scaled_series.go). Constants make up for the scales of different levels (own_scales.go).
 //
+// [VersionDiagonals] lowers maps that are given by their diagonals like matrices (diagonals.go).
+// All such maps of one vector share their baby steps (stencil.go).
+//
 // [Count] reports the cost of a Plan, [Ablate] the saving of each lossless pass, and [AblateLossy]
 // the saving and loss of the lossy passes. [Picture] draws a Plan.
 //

@@ -115,7 +115,7 @@ func (e *emitter) compiled(enc fhe.ConstantEncoder) (*fhe.Compiled, error) {
 		Plan: e.plan, Encoded: encoded, Unit: e.unit, Factors: e.factors, Curves: e.curves,
 		Relaxed: e.relaxed, Places: e.low.places,
 	}
-	if e.low.precise {
+	if e.low.measured {
 		c.Values = make([][]int64, len(e.from)) // not nil even without constants
 		for i, k := range e.from {
 			c.Values[i] = e.low.graph.constants[k].values

@@ -37,7 +37,8 @@ type folds struct {
 	user []fhe.NodeID
 
 	// The other fields belong to the frugal rules. absorbed marks the products with a number that
-	// their operands have taken, and late the nodes that a small number went into.
+	// their operands have taken, and late the nodes that a small number went into, or those of
+	// [lowerer.markMapsLate].
 	absorbed, late []bool
 	// scaled has the series that are evaluated in a scaled basis, and lane the half of the slots that
 	// a term fills which is added to a paired series or to its argument.
@@ -69,6 +70,9 @@ func (l *lowerer) findFolds(order []fhe.NodeID) error {
 	}
 	for _, o := range l.prog.Outputs {
 		l.uses[l.same[o.Node]] += 2 // a result stays as it is
+	}
+	if l.passes.diagonals && l.passes.has(PassRescale) {
+		l.markMapsLate()
 	}
 	if !l.passes.has(PassFold) || l.passes.precise {
 		return nil
@@ -147,8 +151,10 @@ func (l *lowerer) takes(id fhe.NodeID) bool {
 		return false
 	}
 	switch n.Op {
-	case fhe.NodeMatVec, fhe.NodeMatMul, fhe.NodeMulPlain, fhe.NodeDot, fhe.NodeDiagonals:
+	case fhe.NodeMatVec, fhe.NodeMatMul, fhe.NodeMulPlain, fhe.NodeDot:
 		return true
+	case fhe.NodeDiagonals: // a factor would leave no bits for the table that repeats
+		return n.Diagonals.Repeat == 0 || !l.passes.diagonals
 	case fhe.NodeNeg, fhe.NodeRotate, fhe.NodeSum:
 		return l.takes(n.A)
 	case fhe.NodeAdd, fhe.NodeSub:

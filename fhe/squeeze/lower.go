@@ -30,8 +30,8 @@ type lowered struct {
 	places int
 	// spreads has the arrangement of each input that is spread.
 	spreads map[fhe.NodeID]fhe.Spread
-	// precise is set if the Program was lowered by the precise rules.
-	precise bool
+	// measured lets the noise bound measure the errors of constants, see [fhe.Compiled.Values].
+	measured bool
 }
 
 // outputs returns the ciphertexts of the Program's results, in order.
@@ -109,11 +109,16 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 	if err != nil {
 		return nil, err
 	}
+	if passes.diagonals {
+		if err := checkDiagonals(prog); err != nil {
+			return nil, err
+		}
+	}
 	l := &lowerer{
 		lowered: lowered{
 			graph: newGraph(prog.Params), vectors: make([][]valueID, len(prog.Nodes)),
 			water: make([]int, len(prog.Nodes)), places: places, spreads: passes.spreads,
-			precise: passes.precise,
+			measured: passes.precise || passes.diagonals,
 		},
 		prog: prog, model: model, passes: passes, baby: baby, same: shareNodes(prog),
 		halves: make(map[valueID]halves), routers: make(map[int]*router),

@@ -20,6 +20,15 @@ type rotatedSum struct {
 // decomposition and needs one more key, which is not worth it for the few limbs below.
 const hoistedFoldLevel = 3
 
+// markMapsLate makes all linear maps rotate before their rescale. A sum over a long vector would
+// otherwise add up the roundings of all its elements.
+func (l *lowerer) markMapsLate() {
+	maps := []fhe.NodeOp{fhe.NodeDiagonals, fhe.NodeDot, fhe.NodeMatVec, fhe.NodeMatMul}
+	for id, n := range l.prog.Nodes {
+		l.late[id] = slices.Contains(maps, n.Op)
+	}
+}
+
 // term returns the product of a value and a constant for the rotatedSum of a node.
 func (l *lowerer) term(id fhe.NodeID, x valueID, konst int) valueID {
 	switch {
@@ -28,7 +37,7 @@ func (l *lowerer) term(id fhe.NodeID, x valueID, konst int) valueID {
 		v.konst, v.pending = konst, 1
 
 		return l.graph.add(v)
-	case (l.passes.frugal || l.passes.diagonals) && l.passes.has(PassRescale):
+	case l.passes.frugal && l.passes.has(PassRescale):
 		return l.graph.scaledAlone(x, konst)
 	default:
 		return l.graph.scaled(x, konst)

@@ -104,6 +104,9 @@ func (l *lowerer) splitCost(id fhe.NodeID, babies, giants int64) int64 {
 	if l.passes.has(PassRescale) {
 		giant = min(giant, high.keySwitch())
 	}
+	if l.passes.diagonals && l.late[id] {
+		giant = high.keySwitch()
+	}
 	if l.passes.has(PassDouble) && l.passes.has(PassRescale) && babies > 0 {
 		keys := (l.passes.keyWeight - 1) * high.innerProduct()
 		each += keys - high.modDown()

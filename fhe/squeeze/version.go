@@ -51,6 +51,14 @@ func ParamsLevel(p *fhe.Params) int {
 // ProgramLevel returns the lowest cluster level at which a version of the compiler accepts the
 // Program's nodes and parameter set.
 func ProgramLevel(prog *fhe.Program) int {
+	if needsDiagonals(prog) {
+		return level.Diagonals
+	}
+	return generalLevel(prog)
+}
+
+// generalLevel is [ProgramLevel] without [VersionDiagonals].
+func generalLevel(prog *fhe.Program) int {
 	if slices.ContainsFunc(prog.Nodes, func(n fhe.Node) bool { return n.Op == fhe.NodeCurves }) {
 		return max(level.Curves, ParamsLevel(prog.Params))
 	}
@@ -205,7 +213,7 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 	if err != nil {
 		return nil, err
 	}
-	need := ProgramLevel(prog)
+	need := generalLevel(prog)
 	r.diagonals = needsDiagonals(prog)
 	if r.diagonals {
 		r.level, r.lossy = level.Diagonals, nil

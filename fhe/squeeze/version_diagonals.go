@@ -1,6 +1,7 @@
 package squeeze
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -25,4 +26,23 @@ func needsDiagonals(prog *fhe.Program) bool {
 	isDiagonals := func(n fhe.Node) bool { return n.Op == fhe.NodeDiagonals }
 
 	return !prog.Params.Bootstraps() && slices.ContainsFunc(prog.Nodes, isDiagonals)
+}
+
+// checkDiagonals refuses more diagonals than a Plan can have constants, before any is made. That
+// also bounds the time of the compilation, because no diagonal is longer than the ring.
+func checkDiagonals(prog *fhe.Program) error {
+	const leastBytes = 2 * 8 // of a coefficient: a factor has at least two limbs
+
+	count := int64(0)
+	for _, n := range prog.Nodes {
+		count += int64(len(n.Diagonals.Offsets))
+	}
+
+	most := min(fhe.PlanConstantsMax, EncodedBytesMax/(leastBytes*int64(prog.Params.N())))
+	if count > most {
+		return fmt.Errorf("%w: the Program's linear maps have %d diagonals, and a Plan of %s has room "+
+			"for %d", fhe.ErrLimit, count, prog.Params, most)
+	}
+
+	return nil
 }

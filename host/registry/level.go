@@ -36,3 +36,16 @@ func (r *Registry) Level(ctx context.Context, module abi.Digest) (int, error) {
 	}
 	return need, nil
 }
+
+// checkProgramLevel refuses a Program that members of a lower level cannot record. A module's
+// imports do not tell, because it may import "diagonals" and never call it.
+func checkProgramLevel(prog *fhe.Program, cluster int) error {
+	need := squeeze.ProgramLevel(prog)
+	if need <= cluster {
+		return nil
+	}
+
+	return fmt.Errorf("%w: it needs the compiler %s and cluster level %d, but this cluster has level "+
+		"%d: an admin can raise it with `cerberus cluster upgrade`", ErrPlan,
+		squeeze.Version6.For(prog), need, cluster)
+}

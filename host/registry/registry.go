@@ -203,6 +203,9 @@ func (r *Registry) variants(
 	if err != nil {
 		return nil, err
 	}
+	if err := checkProgramLevel(rec.prog, at.Level); err != nil {
+		return nil, err
+	}
 	var list []*Variant
 	tried := make(map[squeeze.Version]bool)
 	for _, version := range slices.Backward(versions) {

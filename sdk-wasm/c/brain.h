@@ -297,8 +297,8 @@ int64_t cerberus1_bound(int64_t a, int32_t bound);
 // each offset k, the constant table has blocks values u_k followed by repeat values v_k;
 // both counts are powers of two up to n, and a repeat of 0 makes v_k 1. For i below n, w[i]
 // is the sum over k of u_k[i / (n/blocks)] * v_k[i mod repeat] * a[(i + offsets[k]) mod p].
-// Element j of the result is the sum of the w[i] with i mod r = j. It needs the parameter
-// set ckks-16b, and a module that imports it needs cluster level 6. Errors: fault, handle,
+// Element j of the result is the sum of the w[i] with i mod r = j. Importing it needs
+// cluster level 6, and calling it outside ckks-16b needs level 9. Errors: fault, handle,
 // type, range, depth, limit.
 BRAIN_IMPORT(diagonals)
 int64_t cerberus1_diagonals(int64_t a,
@@ -560,7 +560,7 @@ static inline brain_vector brain_bound(brain_vector a, int32_t bound) {
 }
 
 // A sum of count rotations of the slot vector a, each times a row of the constant table, which has
-// blocks + repeat values; docs/ABI.md has the formula. It needs ckks-16b and cluster level 6.
+// blocks + repeat values; docs/ABI.md has the formula. It needs level 9, or 6 with ckks-16b.
 static inline brain_vector brain_diagonals(brain_vector a, brain_vector table,
                                            const int64_t *offsets, int32_t count, int32_t blocks,
                                            int32_t repeat, int32_t length) {

@@ -55,7 +55,7 @@ func Bound(g *Graph, a Vector, bound int) Vector {
 // for i below n, element j of the result is the sum of the w[i] with i mod r = j. Offsets lie in
 // [-n, n]. Both blocks and repeat are powers of two up to n; if repeat is 0, v_k is 1.
 //
-// Diagonals needs the parameter set ckks-16b and cluster level 6.
+// Diagonals needs cluster level 6 with the parameter set ckks-16b, and level 9 with any other.
 func Diagonals(g *Graph, a, table Vector, offsets []int, blocks, repeat, length int) Vector {
 	host, ok := deepHostOf(g.host)
 	if !ok {

@@ -30,7 +30,7 @@ type DeepHost interface {
 	// blocks values u_k followed by repeat values v_k; both counts are powers of two up to n,
 	// and a repeat of 0 makes v_k 1. For i below n, w[i] is the sum over k of u_k[i /
 	// (n/blocks)] * v_k[i mod repeat] * a[(i + offsets[k]) mod p]. Element j of the result is
-	// the sum of the w[i] with i mod r = j. It needs the parameter set ckks-16b, and a module
-	// that imports it needs cluster level 6. Errors: fault, handle, type, range, depth, limit.
+	// the sum of the w[i] with i mod r = j. Importing it needs cluster level 6, and calling it
+	// outside ckks-16b needs level 9. Errors: fault, handle, type, range, depth, limit.
 	Diagonals(a int64, table int64, offsets []int64, blocks int32, repeat int32, length int32) int64
 }

@@ -188,7 +188,7 @@ impl Graph {
     }
 
     /// Returns a sum of rotations of the slot vector a, each times a row of the table, which has
-    /// blocks + repeat values; docs/ABI.md has the formula. It needs ckks-16b and cluster level 6.
+    /// blocks + repeat values; docs/ABI.md has the formula. It needs level 9, or 6 with ckks-16b.
     pub fn diagonals(
         &self,
         a: Vector,

@@ -346,8 +346,8 @@ pub fn bound(a: i64, bound: i32) -> i64 {
 /// n]. For each offset k, the constant table has blocks values u_k followed by repeat
 /// values v_k; both counts are powers of two up to n, and a repeat of 0 makes v_k 1. For i
 /// below n, w[i] is the sum over k of u_k[i / (n/blocks)] * v_k[i mod repeat] * a[(i +
-/// offsets[k]) mod p]. Element j of the result is the sum of the w[i] with i mod r = j. It
-/// needs the parameter set ckks-16b, and a module that imports it needs cluster level 6.
+/// offsets[k]) mod p]. Element j of the result is the sum of the w[i] with i mod r = j.
+/// Importing it needs cluster level 6, and calling it outside ckks-16b needs level 9.
 /// Errors: fault, handle, type, range, depth, limit.
 pub fn diagonals(
     a: i64,
