@@ -41,5 +41,8 @@ func TestLengthsOfAnswerAreBounded(t *testing.T) {
 		`gives "a" 1 elements`:          withLengths(map[string]int{"a": 1}),
 		`gives "a" 16385 elements`:      withLengths(map[string]int{"a": 16385}),
 		"16385 elements in all, more t": withLengths(map[string]int{"a": 16383, "b": 2}),
+		`begins with "a["`: func(m *abi.Manifest) {
+			m.Answer.Numbers, m.Answer.Lengths = []string{"a[0]", "a"}, map[string]int{"a": 2}
+		},
 	})
 }

@@ -88,9 +88,13 @@ func (b *Brain) EvalRows(
 	if err != nil {
 		return nil, err
 	}
+	target, err := b.target(table)
+	if err != nil {
+		return nil, err
+	}
 	s := score{
 		report: &EvalReport{Timings: make(map[string]Percentiles)}, samples: make(map[string][]float64),
-		asked: make(map[string]bool), answered: make(map[string]bool), target: b.target(table),
+		asked: make(map[string]bool), answered: make(map[string]bool), target: target,
 	}
 	for i, row := range table.List {
 		refused := row.Err

@@ -3,8 +3,10 @@ package client
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -37,18 +39,32 @@ func (b *Brain) numeric() bool {
 	return len(b.manifest.Answer.Labels) == 0 && len(b.manifest.Answer.Numbers) > 0
 }
 
+// singleNumbers returns the declared numbers of the answer that are no vectors.
+func (b *Brain) singleNumbers() []string {
+	isVector := func(name string) bool { return b.manifest.Answer.Lengths[name] > 0 }
+	return slices.DeleteFunc(slices.Clone(b.manifest.Answer.Numbers), isVector)
+}
+
 // target returns the name of the number for which a table has expected values, or "" for a Brain
 // that answers labels.
-func (b *Brain) target(table *Rows) string {
+func (b *Brain) target(table *Rows) (string, error) {
 	if !b.numeric() {
-		return ""
+		return "", nil
 	}
-	for _, name := range b.manifest.Answer.Numbers {
-		if ingest.SameColumn(name, table.label) {
-			return name
-		}
+
+	declared := b.manifest.Answer
+	expected := func(name string) bool { return ingest.SameColumn(name, table.label) }
+	flat := hostcall.FlatNames(declared.Numbers, declared.Lengths)
+	if i := slices.IndexFunc(flat, expected); i >= 0 {
+		return flat[i], nil
 	}
-	return b.manifest.Answer.Numbers[0]
+
+	name := declared.Numbers[max(0, slices.IndexFunc(declared.Numbers, expected))]
+	if declared.Lengths[name] > 0 {
+		return "", fmt.Errorf("%w: %q is a vector, and only one number can be compared; name the column "+
+			"of expected answers like a number or an element, such as %q", ErrUsage, name, name+"[0]")
+	}
+	return name, nil
 }
 
 func (s *score) addNumber(right string, plain, encrypted Answer) error {

@@ -84,6 +84,9 @@ func (b *Brain) CanExplain() error {
 		return b.unexplained("it is a language model")
 	case len(m.Answer.Labels) == 0 && len(m.Answer.Numbers) == 0:
 		return b.unexplained("it answers neither a label nor a number")
+	case b.numeric() && len(b.singleNumbers()) == 0:
+		return b.unexplained(fmt.Sprintf("%q is a vector, and reasons are about a label or a single "+
+			"number", m.Answer.Numbers[0]))
 	case !slices.ContainsFunc(m.Request, varies):
 		return b.unexplained("it takes a picture, which has no fields or words")
 	}

@@ -23,7 +23,7 @@ func (x *explainer) chooseScore(ctx context.Context, request *hostcall.Request) 
 	named := stated.NamedScores(declared, outputs, labels)
 	switch {
 	case b.numeric():
-		x.Target, x.Scale = b.manifest.Answer.Numbers[0], "number"
+		x.Target, x.Scale = b.singleNumbers()[0], "number"
 		x.score = func(s scores) float64 {
 			a, err := b.sandbox.WithRequest(x.parsed).RunDecode(ctx, x.args, s)
 			if v, ok := a.Get(x.Target); ok && err == nil {

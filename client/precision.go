@@ -24,8 +24,9 @@ import (
 type Precision struct {
 	// Scores is the largest difference of a score, which is an element of an output vector.
 	Scores float64 `json:"scores"`
-	// Numbers has the largest difference of each number of the answer, in that number's unit. It is
-	// empty if they are not known and, for a public Brain without Formula, if the label is open.
+	// Numbers has the largest difference of each number of the answer, in that number's unit. That
+	// of a vector holds for each element. It is empty if they are not known and, for a public Brain
+	// without Formula, if the label is open.
 	Numbers map[string]float64 `json:"numbers,omitempty"`
 	// Label is [LabelSettled], [LabelOpen] or [LabelDiffers], and empty for an answer without a label.
 	// An unchecked label is never settled: it is open, or else Label is empty.

@@ -200,7 +200,7 @@ func strayError(output string, step float64, rerun bool) error {
 // no other notice mentions it.
 func (b *Brain) noteRounding(reply *Reply, args abi.Args) {
 	p := reply.Precision
-	if p == nil || len(p.Numbers) >= len(reply.Answer.Numbers) {
+	if p == nil || len(p.Numbers) >= len(reply.Answer.Numbers)+len(reply.Answer.Vectors) {
 		return
 	}
 	if p.LabelNotice() != "" || slices.Contains(reply.notices, unboundedNotice) ||

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -107,6 +108,8 @@ type AnswerShape struct {
 	// Numbers are the names of an answer's numbers. Unless Fixed is set, an answer may have others.
 	Numbers []string
 	Fixed   bool
+	// Lengths has the length of those among Numbers that are vectors. They come last.
+	Lengths map[string]int
 	// Model is the [Precision.Model] of every answer.
 	Model string
 }
@@ -119,6 +122,7 @@ func (b *Brain) AnswerShape(ctx context.Context) (AnswerShape, error) {
 		return shape, nil
 	}
 	shape.Model = b.traits.fidelity
+	shape.Lengths = maps.Clone(b.manifest.Answer.Lengths)
 	shape.Fixed = b.manifest.Answer.Numbers != nil || b.recipe() != nil
 	for _, args := range b.manifest.Combinations() {
 		answer, err := b.zeroDecoder(ctx, args)(b.sandbox)
@@ -128,7 +132,8 @@ func (b *Brain) AnswerShape(ctx context.Context) (AnswerShape, error) {
 		}
 	}
 	seen := make(map[string]bool)
-	shape.Numbers = slices.DeleteFunc(append(shape.Numbers, b.manifest.Answer.Numbers...),
+	shape.Numbers = slices.DeleteFunc(
+		slices.Concat(shape.Numbers, b.singleNumbers(), b.manifest.Answer.Numbers),
 		func(name string) bool {
 			repeated := seen[name]
 			seen[name] = true

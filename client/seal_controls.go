@@ -156,7 +156,8 @@ func (c control) matches(r Reply) bool {
 	}
 	for name, want := range c.numbers {
 		got, ok := r.Answer.Get(name)
-		if !ok || !(math.Abs(got-want) <= r.Precision.Numbers[name]+savedScoreError*math.Abs(got)) {
+		bound := r.Precision.Numbers[hostcall.Stem(r.Answer, name)]
+		if !ok || !(math.Abs(got-want) <= bound+savedScoreError*math.Abs(got)) {
 			return false
 		}
 	}

@@ -3,6 +3,7 @@ package hostcall
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -24,6 +25,8 @@ type Answer struct {
 	Text string
 	// Numbers are in the order in which decode gave them; their names are unique.
 	Numbers []Number
+	// Vectors are those of the manifest's numbers that have a length, in its order.
+	Vectors []Vector
 }
 
 // Number is a named number of an [Answer].
@@ -32,11 +35,13 @@ type Number struct {
 	Value float64
 }
 
-// Get returns the number of that name, for a classifier usually "confidence".
+// Get returns the number of that name, for a classifier usually "confidence". A name such as
+// "x[0]" gives an element of a vector.
 func (a Answer) Get(name string) (float64, bool) {
 	i := slices.IndexFunc(a.Numbers, func(n Number) bool { return n.Name == name })
 	if i < 0 {
-		return 0, false
+		_, value, ok := a.element(name)
+		return value, ok
 	}
 	return a.Numbers[i].Value, true
 }
@@ -56,32 +61,33 @@ func (a Answer) Confidence() (value float64, ok bool) {
 }
 
 // MarshalJSON renders the answer as one object: the label first, then the text if there is one,
-// then the numbers in their order, each in the shortest form that reads back exactly.
+// then the numbers in their order, each in the shortest form that reads back exactly, and last the
+// vectors as arrays.
 func (a Answer) MarshalJSON() ([]byte, error) {
-	var b bytes.Buffer
-	label, err := json.Marshal(a.Label)
-	if err != nil {
-		return nil, fmt.Errorf("render answer: %w", err)
+	type member struct {
+		name  string
+		value any
 	}
-	fmt.Fprintf(&b, "{%q:%s", labelName, label)
+
+	members := []member{{labelName, a.Label}}
 	if a.Text != "" {
-		text, err := json.Marshal(a.Text)
-		if err != nil {
-			return nil, fmt.Errorf("render answer: %w", err)
-		}
-		fmt.Fprintf(&b, ",%q:%s", textName, text)
+		members = append(members, member{textName, a.Text})
 	}
 	for _, n := range a.Numbers {
-		name, err := json.Marshal(n.Name)
-		if err != nil {
-			return nil, fmt.Errorf("render answer: %w", err)
-		}
-		v, err := json.Marshal(n.Value)
-		if err != nil {
-			return nil, fmt.Errorf("render answer: %w", err)
-		}
-		fmt.Fprintf(&b, ",%s:%s", name, v)
+		members = append(members, member{n.Name, n.Value})
 	}
-	b.WriteByte('}')
-	return b.Bytes(), nil
+	for _, v := range a.Vectors {
+		members = append(members, member{v.Name, v.Values})
+	}
+
+	texts := make([][]byte, len(members))
+	for i, m := range members {
+		name, nameErr := json.Marshal(m.name)
+		value, valueErr := json.Marshal(m.value)
+		if err := errors.Join(nameErr, valueErr); err != nil {
+			return nil, fmt.Errorf("render answer: %w", err)
+		}
+		texts[i] = slices.Concat(name, []byte(":"), value)
+	}
+	return slices.Concat([]byte("{"), bytes.Join(texts, []byte(",")), []byte("}")), nil
 }

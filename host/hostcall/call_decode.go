@@ -75,6 +75,10 @@ func callAnswerNumber(c call) int64 {
 	}
 	v := math.Float64frombits(c.stack[2])
 	a := &c.decode.answer
+	if i := slices.IndexFunc(a.Vectors, func(v Vector) bool { return v.Name == name }); i >= 0 {
+		return c.answerElement(&a.Vectors[i], v)
+	}
+
 	_, twice := a.Get(name)
 	declared := c.manifest.Answer.Numbers
 	switch {

@@ -39,5 +39,10 @@ func (r *Run) checkErrors() error {
 			return fmt.Errorf("%w: decode: the error of %q has no bound", ErrGuest, n.Name)
 		}
 	}
+	for _, v := range r.decode.answer.Vectors {
+		if slices.ContainsFunc(v.Values, func(bound float64) bool { return bound < 0 }) {
+			return fmt.Errorf("%w: decode: the error of %q has no bound", ErrGuest, v.Name)
+		}
+	}
 	return nil
 }

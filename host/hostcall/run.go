@@ -1,6 +1,7 @@
 package hostcall
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -133,6 +134,7 @@ func NewDecode(
 		}
 	}
 	r.decode.results, r.decode.labels = maps.Clone(results), setOf(m.LabelsFor(args))
+	r.decode.answer.Vectors = emptyVectors(m.Answer)
 	return r, nil
 }
 
@@ -256,12 +258,12 @@ func (r *Run) Answer() (Answer, error) {
 		return Answer{}, fmt.Errorf("%w: decode: no label was set", ErrGuest)
 	}
 	for _, name := range answer.Numbers {
-		if _, ok := r.decode.answer.Get(name); !ok {
+		if _, ok := r.decode.answer.Get(name); !ok && answer.Lengths[name] == 0 {
 			return Answer{}, fmt.Errorf("%w: decode: %q is in the manifest's answer.numbers but was not set",
 				ErrGuest, name)
 		}
 	}
-	if err := r.checkErrors(); err != nil {
+	if err := cmp.Or(r.checkVectors(), r.checkErrors()); err != nil {
 		return Answer{}, err
 	}
 	return r.decode.answer, nil

@@ -3,6 +3,7 @@ package stated
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
@@ -15,7 +16,8 @@ var ErrUnbounded = errors.New("the answer has no known bound")
 
 // A Spread says how far an answer can move while the outputs stay within their radii.
 type Spread struct {
-	// Numbers has the largest change of each number of the answer. It is nil if they are not known.
+	// Numbers has the largest change of each number of the answer, and for a vector that of any of its
+	// elements. It is nil if they are not known.
 	Numbers map[string]float64
 	// Settled reports that the answer has a label, which cannot change.
 	Settled bool
@@ -95,6 +97,13 @@ func (d *Decoder) askBrain(centre hostcall.Answer, values Scores, radii map[stri
 		}
 		numbers[n.Name] = distance
 	}
+	for _, v := range centre.Vectors {
+		distances := errs.Vector(v.Name)
+		if len(distances) != len(v.Values) {
+			return Spread{Err: ErrUnbounded}
+		}
+		numbers[v.Name] = slices.Max(distances)
+	}
 
 	return Spread{Numbers: numbers, Settled: centre.Label != "" && errs.Label == centre.Label}
 }
@@ -122,12 +131,12 @@ func (d *Decoder) spotCheck(
 	}
 
 	// The numbers of the other labels have their extremes at other corners.
-	if !all && len(centre.Numbers) > 1 {
-		centre.Numbers = nil
+	if !all && len(centre.Flat()) > 1 {
+		centre.Numbers, centre.Vectors = nil, nil
 	}
 
 	ends := hull(answers)
-	for _, n := range centre.Numbers {
+	for _, n := range centre.Flat() {
 		if r := ends.Numbers[n.Name]; n.Value < r[0] || n.Value > r[1] {
 			return Spread{Err: ErrUnbounded}
 		}
@@ -141,7 +150,7 @@ func (d *Decoder) spotCheck(
 // hull returns the smallest intervals that contain some answers.
 func hull(answers []hostcall.Answer) enclosure.Answer {
 	h := enclosure.Answer{Label: answers[0].Label, Numbers: make(map[string][2]float64)}
-	for _, n := range answers[0].Numbers {
+	for _, n := range answers[0].Flat() {
 		h.Numbers[n.Name] = [2]float64{n.Value, n.Value}
 	}
 
@@ -165,13 +174,16 @@ func enclose(centre hostcall.Answer, set enclosure.Answer) Spread {
 	spread := Spread{Settled: centre.Label != "" && centre.Label == set.Label}
 
 	numbers := make(map[string]float64, len(centre.Numbers))
-	for _, n := range centre.Numbers {
+	for _, n := range centre.Flat() {
 		r, ok := set.Numbers[n.Name]
-		numbers[n.Name] = max(n.Value-r[0], r[1]-n.Value)
-		if !ok || math.IsInf(numbers[n.Name], 0) {
+		distance := max(n.Value-r[0], r[1]-n.Value)
+		if !ok || math.IsInf(distance, 0) {
 			spread.Err = ErrUnbounded
 			return spread
 		}
+
+		stem := hostcall.Stem(centre, n.Name)
+		numbers[stem] = max(numbers[stem], distance)
 	}
 
 	spread.Numbers = numbers

@@ -4,7 +4,7 @@ import { usageError } from './errors.js'
 import type { PredictOptions } from './options.js'
 import type { AnsweredRow, Description } from './results.js'
 
-/** A classifier's label, a regressor's number, or its numbers if it has several. */
+/** A classifier's label, a regressor's number, or all its numbers and elements of vectors. */
 export type Prediction = string | number | number[]
 
 /**
@@ -85,7 +85,7 @@ function named(row: object | string, brain: Description): object {
 function prediction({ answer }: AnsweredRow, brain: Description): Prediction {
   if (brain.task !== 'regress') return answer.label ?? answer.text ?? ''
   const names = brain.numbers.length > 0 ? brain.numbers : Object.keys(answer)
-  const numbers = names.map((name) => answer[name]).filter((value) => typeof value === 'number')
+  const numbers = names.flatMap((name) => answer[name]).filter((v) => typeof v === 'number')
   return numbers.length === 1 ? Number(numbers[0]) : numbers
 }
 

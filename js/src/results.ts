@@ -57,6 +57,8 @@ export interface Description extends Match {
   classes: string[]
   /** The declared names of the answer's numbers. */
   numbers: string[]
+  /** The length of those among `numbers` that are vectors. */
+  lengths?: Record<string, number>
   /** The parts that the client computes alone for some or all requests. */
   client_only?: ClientOnly
   calibrated: boolean
@@ -79,12 +81,12 @@ export interface Description extends Match {
   quota?: number
 }
 
-/** The decrypted answer. Its numbers are fields beside the label. */
+/** The decrypted answer. Its numbers and vectors are fields beside the label. */
 export interface Answer {
   label?: string
   confidence?: number
   text?: string
-  [name: string]: string | number | undefined
+  [name: string]: string | number | number[] | undefined
 }
 
 /** How an answer was checked, as a state and as a sentence for the user. */
@@ -167,6 +169,7 @@ export interface Result {
     /** For a sealed Brain: whether the errors also hold against the trained model. */
     model?: 'exact' | 'bounded' | 'approximate'
     scores: number
+    /** That of a vector holds for each of its elements. */
     numbers?: Record<string, number>
     label?: string
     sampled?: boolean

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from cerberus_host._frames import frame_like
-from cerberus_host._results import Answer
+from cerberus_host._results import Answer, flat_numbers
 
 # The version of an imported model whose author names none. Programs expect its DataFrames to have
 # no columns for the model.
@@ -31,11 +31,12 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     columns: dict[str, list[Any]] = {}
     if any(a and "label" in a.raw["answer"] for a in results):
         columns["label"] = [a and (a.label or "") for a in results]  # A regression's are empty.
-    numbers = dict.fromkeys(name for a in results if a for name in a.numbers)
+    rows = [flat_numbers(a) if a else {} for a in results]
+    numbers = dict.fromkeys(name for row in rows for name in row)
     reserved = {"proof", "error"} if coerced else {"proof"}
     for name in numbers:
         column = unused(name, {*numbers, *columns}) if name in reserved else name
-        columns[column] = [a and a.numbers.get(name) for a in results]
+        columns[column] = [row.get(name) for row in rows]
     for name in REASONS if any(a and a.why for a in results) else ():
         columns[unused(name, set(columns))] = [main_reasons(a).get(name) for a in results]
     if any(results):
@@ -49,8 +50,9 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     if any(p.get("model") == "bounded" or p.get("formula") for p in precisions):
         stated = [a and max(a.stated_errors.values(), default=None) for a in results]
         columns[unused("stated error", set(columns))] = stated
-    if len(numbers) > 1 and any(p.get("formula") for p in precisions):
-        for name in numbers:  # They can differ in their units.
+    parts = dict.fromkeys(name for a in results if a for name in (*a.numbers, *a.vectors))
+    if len(parts) > 1 and any(p.get("formula") for p in precisions):
+        for name in parts:  # They can differ in their units.
             errors = [a and a.stated_errors.get(name) for a in results]
             columns[unused(f"stated error of {name}", set(columns))] = errors
     first = next((a for a in results if a), None)

@@ -14,7 +14,7 @@ from cerberus_host._errors import RowError, UsageError
 from cerberus_host._labels import quote, unquote
 from cerberus_host._options import amount, garbled_mode, shared_directory, switch
 from cerberus_host._process import StrPath
-from cerberus_host._results import Answer, Description, Estimate
+from cerberus_host._results import Answer, Description, Estimate, flat_names, flat_numbers
 from cerberus_host._scorer import Scorer
 from cerberus_host._tables import Table, cell, native, read_table
 
@@ -129,8 +129,9 @@ class Model:
         if self._classes:
             labels = [a and self._classes.get(a.label or "", a.label) for a in answers]
             return array(labels, object if None in labels else None)
-        names = self.description.numbers
-        rows = [[a.numbers[name] if a else math.nan for name in names] for a in answers]
+        names = flat_names(self.description)
+        flat = (flat_numbers(a) if a else dict.fromkeys(names, math.nan) for a in answers)
+        rows = [[numbers[name] for name in names] for numbers in flat]
         return array([row[0] for row in rows]) if len(names) == 1 else matrix(rows, len(names))
 
     def predict_proba(self, X: Any, *, errors: Errors = "raise") -> Any:

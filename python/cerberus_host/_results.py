@@ -102,10 +102,12 @@ class Answer(Result):
     `controls` is the number of controls that were checked in the answer's table, of which at least
     `distinct_controls` were different rows. `renews_keys` is as in `Match`. `protocol` is "ckks" or
     "garbled" for a sealed Brain, and otherwise empty. `proof` does not cover `client_only`.
+    `vectors` has the parts of the answer with several elements, which are not among `numbers`.
     """
 
     label: str | None = None
     numbers: Mapping[str, float]
+    vectors: Mapping[str, tuple[float, ...]] = field(default_factory=dict, repr=False)
     entries: tuple[Entry, ...] = field(default=(), repr=False)
     proof: Proof
     price: Decimal = Decimal(0)
@@ -126,9 +128,17 @@ class Answer(Result):
     protocol: str = field(default="", repr=False)
     client_only: ClientOnly | None = field(default=None, repr=False)
 
+    def __repr__(self) -> str:
+        """Show the main attributes, and of each vector only the length."""
+        shown = [f"{f.name}={getattr(self, f.name)!r}" for f in fields(self) if f.repr]
+        lengths = [f"{name!r}: <{len(v)} numbers>" for name, v in self.vectors.items()]
+        if lengths:
+            shown.append(f"vectors={{{', '.join(lengths)}}}")
+        return f"Answer({', '.join(shown)})"
+
     @property
     def stated_errors(self) -> Mapping[str, float]:
-        """The largest error of each number, in its own unit. It is empty if none is known."""
+        """The largest error of each number and vector, in its unit, as far as it is known."""
         return dict((self.raw.get("precision") or {}).get("numbers") or {})
 
 
@@ -136,9 +146,11 @@ def read_answer(data: Mapping[str, Any]) -> Answer:
     """Return the answer in a result of `ask`, or in a row of `rows`."""
     numbers = dict(data.get("answer") or {})
     label = numbers.pop("label", None) or None  # A regression has the empty label.
-    extra: dict[str, Any] = {}
+    vectors = {name: tuple(v) for name, v in numbers.items() if isinstance(v, list)}
+    numbers = {name: v for name, v in numbers.items() if name not in vectors}
+    extra: dict[str, Any] = {"vectors": vectors}
     if "list" in data:
-        extra = {"entries": read_entries(data["answers"][0]), "price": read_cost(data)}
+        extra |= {"entries": read_entries(data["answers"][0]), "price": read_cost(data)}
     if why := data.get("why"):
         extra["why"] = Explanation._read(why, reasons=tuple(map(Reason._read, why["reasons"])))
     extra["client_only"] = read_client_only(data)
@@ -258,6 +270,28 @@ class Description(Match):
     schema: Mapping[str, Any] = field(default_factory=dict, repr=False)
     example: Mapping[str, Any] | None = field(default=None, repr=False)
     client_only: ClientOnly | None = field(default=None, repr=False)
+
+    @property
+    def lengths(self) -> Mapping[str, int]:
+        """The length of those among `numbers` that are vectors."""
+        return dict(self.raw.get("lengths") or {})
+
+
+def flat_names(description: Description) -> list[str]:
+    """Return the names of a Brain's numbers, with x[0], x[1] and so on in place of a vector x."""
+    lengths = description.lengths
+    names: list[str] = []
+    for name in description.numbers:
+        names += [f"{name}[{i}]" for i in range(lengths[name])] if name in lengths else [name]
+    return names
+
+
+def flat_numbers(answer: Answer) -> dict[str, float]:
+    """Return an answer's numbers, followed by the elements of its vectors, by their flat names."""
+    flat = dict(answer.numbers)
+    for name, vector in answer.vectors.items():
+        flat |= {f"{name}[{i}]": element for i, element in enumerate(vector)}
+    return flat
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from cerberus_host._answers import REASONS, answered, main_reasons, unused
 from cerberus_host._errors import CerberusError, RowError, UsageError
 from cerberus_host._frames import column_names, is_arrow
-from cerberus_host._results import Answer
+from cerberus_host._results import Answer, flat_names, flat_numbers
 from cerberus_host._tables import Table, join, reject_lazy
 
 if TYPE_CHECKING:
@@ -61,15 +61,17 @@ class Scorer:
             tokens.add(self._token)
             self._finalizer = weakref.finalize(self, release_scorer, self._token, tokens)
         about = model.description
-        self._numbers = about.numbers or (*about.classes, "confidence")
+        self._numbers = tuple(flat_names(about)) or (*about.classes, "confidence")
         # A column's source is the name of a number or of an attribute, and says which.
         sources = [("label", False)] * bool(about.classes) + [(n, True) for n in self._numbers]
         sources += [(name, False) for name in REASONS if about.reasons]
         sources += [(name, False) for name in ("proof", "error", "notices", "stated error")]
         sources += [("version", False), ("module", False)] * about.sealed
         names: dict[tuple[str, bool], str] = {}
+        taken = set(self._keep)
         for source in sorted(sources, key=lambda source: source[1]):
-            names[source] = unused(source[0], {*self._keep, *names.values()})
+            names[source] = unused(source[0], taken)
+            taken.add(names[source])
         self._columns = [(names[s], s, s[1] or s[0] == "stated error") for s in sources]
 
     def __repr__(self) -> str:
@@ -189,11 +191,9 @@ class Scorer:
         model.client = self._client()
         return model.answers(table, errors="coerce")
 
-    def _value(self, answer: Answer | RowError, name: str, is_number: bool) -> str | float | None:
+    def _value(self, answer: Answer | RowError, name: str) -> str | float | None:
         if not isinstance(answer, Answer):
-            return str(answer) if name == "error" and not is_number else None
-        if is_number:
-            return answer.numbers.get(name)
+            return str(answer) if name == "error" else None
         if name in REASONS:
             return main_reasons(answer).get(name)
         if name == "notices":
@@ -205,10 +205,14 @@ class Scorer:
         return {"label": answer.label, "proof": answer.proof.state, **model}.get(name)
 
     def _frame(self, like: Any, answers: Sequence[Answer | RowError]) -> Any:
-        columns = [
-            (name, [self._value(answer, *source) for answer in answers], numeric)
-            for name, source, numeric in self._columns
-        ]
+        rows = [flat_numbers(a) if isinstance(a, Answer) else {} for a in answers]
+
+        def cells(name: str, is_number: bool) -> list[str | float | None]:
+            if is_number:
+                return [row.get(name) for row in rows]
+            return [self._value(answer, name) for answer in answers]
+
+        columns = [(name, cells(*source), numeric) for name, source, numeric in self._columns]
         if is_arrow(like):
             import pyarrow as pa
 
@@ -221,12 +225,14 @@ class Scorer:
         if hasattr(like, "iloc"):
             import pandas
 
-            return like[self._keep].assign(
-                **{
-                    name: pandas.array(values, dtype="float64" if numeric else "string")
-                    for name, values, numeric in columns
-                }
-            )
+            arrays = {
+                name: pandas.array(values, dtype="float64" if numeric else "string")
+                for name, values, numeric in columns
+            }
+            if not self._model.description.lengths:
+                return like[self._keep].assign(**arrays)
+            # pandas warns if a hundred columns are assigned one by one.
+            return pandas.concat([like[self._keep], pandas.DataFrame(arrays, like.index)], axis=1)
         data = {name: like[name] for name in self._keep} | {name: v for name, v, _ in columns}
         types = {name: float if numeric else str for name, _, numeric in columns}
         return type(like)(data, schema_overrides=types)

@@ -66,6 +66,8 @@ Members do not check that estimate against the Plan.
   of an array field with its index as the key, in decimal from 0 and without leading zeros.
 - ` + "`result`" + ` also reads the input that the manifest names in
   ` + "`model.sealed.decoded_input`" + `.
+- ` + "`answer_number`" + ` adds the next element if the name is in the manifest's ` + "`answer.lengths`" + `.
+  Such a vector must get all its elements, also in an error run.
 - A handle is an index (bits 0-31) and a generation (bits 32-62). Both are determined by
   the entry point and the order of calls; a handle from another run is rejected.
 - A function returns ` + "`phase`" + ` if it is called from an entry point that it does not list. Every

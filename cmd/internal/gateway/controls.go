@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -34,7 +35,8 @@ func (c *Controls) read(
 	if err != nil {
 		return nil, err
 	}
-	scores, err := readScores(c.Scores, shape.Numbers, b.Module().String())
+	names := hostcall.FlatNames(shape.Numbers, shape.Lengths)
+	scores, err := readScores(c.Scores, names, b.Module().String())
 	if err != nil {
 		return nil, fmt.Errorf("%w: the scores of the controls: %s", client.ErrUsage, err.Error())
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -35,6 +36,8 @@ type Description struct {
 	Classes []string `json:"classes"`
 	// Numbers are the numbers of an answer, if the manifest declares them.
 	Numbers []string `json:"numbers"`
+	// Lengths has the length of those among Numbers that are vectors.
+	Lengths map[string]int `json:"lengths,omitempty"`
 	// ClientOnly is [client.Brain.ClientOnly].
 	ClientOnly *about.ClientOnly `json:"client_only,omitempty"`
 	// Calibrated is the author's claim that an answer's confidence is a probability.
@@ -126,6 +129,7 @@ func newDescription(m *abi.Manifest, words, english about.Words) *Description {
 		},
 		Version: m.Version, PublicFields: []string{}, Columns: jsonList(rows.Fields(m)),
 		Classes: jsonList(m.Answer.Labels), Numbers: jsonList(m.Answer.Numbers),
+		Lengths:    maps.Clone(m.Answer.Lengths),
 		Calibrated: words.Calibrated, Variants: variants(m), Bootstraps: m.Bootstraps(),
 		Schema: requestSchema(m, words), Example: exampleRequest(m, english),
 	}

@@ -9,6 +9,7 @@ package statedtest
 import (
 	"encoding/binary"
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -71,6 +72,7 @@ const (
 )
 
 // Module returns the Brain. An error run with a radius first idles for the given number of loops.
+// If the manifest makes the share a vector, all its elements are equal.
 func Module(tb testing.TB, m *abi.Manifest, loops int) []byte {
 	tb.Helper()
 
@@ -81,7 +83,7 @@ func Module(tb testing.TB, m *abi.Manifest, loops int) []byte {
 	x := join(name(0, 1), w.Call(callInput))
 	infer := join(name(1, 1), x, x, w.Call(callMul), w.Call(callOutput), opDrop)
 
-	module := w.Brain([]byte(encode), []byte(infer), []byte(decode(loops)))
+	module := w.Brain([]byte(encode), []byte(infer), []byte(decode(m, loops)))
 	module.Functions[3].Locals = []byte("\x01\x01" + w.I32)
 
 	const text, f64 = w.I32 + w.I32, "\x7c"
@@ -109,9 +111,12 @@ func Module(tb testing.TB, m *abi.Manifest, loops int) []byte {
 }
 
 // decode returns the code for both kinds of run. In an ordinary run the radius stays zero.
-func decode(loops int) string {
+func decode(m *abi.Manifest, loops int) string {
 	value, radius := load(atValue), load(atRadius)
-	share := func(number string) string { return join(name(2, 5), number, w.Call(callNumber), opDrop) }
+	share := func(number string) string {
+		element := join(name(2, 5), number, w.Call(callNumber), opDrop)
+		return strings.Repeat(element, max(1, m.Answer.Lengths["share"]))
+	}
 	label := func(text string) string { return join(opIf, text, w.Call(callLabel), opDrop, opEnd) }
 
 	isErrorRun := join(name(1, 1), w.I32Const(atValue), w.I32Const(2), w.Call(callResult),

@@ -8,25 +8,42 @@ import (
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 )
 
-// Answer adds a number to the answer, which clients show with its error. The value has one element,
-// and is decrypted or computed from the request. The unit may be empty.
+// Answer adds a number to the answer, or a vector if the value has several elements. Clients show
+// it with its error, which for a vector is the largest of any element. The value is decrypted or
+// computed from the request. The unit may be empty.
 func (b *Brain) Answer(name string, v Value, unit string) {
 	checkName("the name of the answer", name)
 	if unit != "" {
 		checkName("the unit", unit)
 	}
-	checkAnswerable(v, 1, "answer each element with At")
+	checkOnClient(v)
 
 	f := b.formula
-	taken := slices.ContainsFunc(f.Numbers, func(n formula.Number) bool { return n.Name == name })
-	if taken || name == "label" || name == "text" {
+	number := formula.Number{Name: name, Unit: unit, Node: v.node, Site: f.Here()}
+	if slices.ContainsFunc(f.Numbers, number.Collides) || name == "label" || name == "text" {
 		formula.Fail("the name " + strconv.Quote(name) + " is taken; choose another")
 	}
 	if len(f.Numbers) == numbersMax {
-		formula.Fail("an answer has at most " + strconv.Itoa(numbersMax) + " numbers; remove some")
+		formula.Fail("an answer has at most " + strconv.Itoa(numbersMax) + " numbers; Join some, and " +
+			"answer them as one vector")
 	}
 
-	f.Numbers = append(f.Numbers, formula.Number{Name: name, Unit: unit, Node: v.node, Site: f.Here()})
+	f.Numbers = append(f.Numbers, number)
+	checkElements(f.Numbers)
+}
+
+func checkElements(numbers []formula.Number) {
+	total := 0
+	for _, n := range numbers {
+		if n.IsVector() {
+			total += n.Node.Length
+		}
+	}
+
+	if total > elementsMax {
+		formula.Fail("the vectors of the answer have " + strconv.Itoa(total) + " elements, and may have " +
+			strconv.Itoa(elementsMax) + " in all; answer a Slice")
+	}
 }
 
 // Label gives the answer the label of the band in which a number lies. The arguments alternate
@@ -97,14 +114,19 @@ func (b *Brain) setLabel(label *formula.Label) {
 }
 
 func checkAnswerable(v Value, length int, fix string) {
+	checkOnClient(v)
+	if v.Len() != length {
+		formula.Fail("this value has " + strconv.Itoa(v.Len()) + " elements instead of " +
+			strconv.Itoa(length) + "; " + fix)
+	}
+}
+
+func checkOnClient(v Value) {
 	switch {
 	case v.use().Place == formula.Encrypted:
 		formula.Fail("this value is still encrypted; call Decrypt on it first")
 	case v.node.Place == formula.Model:
 		formula.Fail("this value is from a secret table; combine it with an encrypted one, and " +
 			"decrypt that")
-	case v.Len() != length:
-		formula.Fail("this value has " + strconv.Itoa(v.Len()) + " elements instead of " +
-			strconv.Itoa(length) + "; " + fix)
 	}
 }

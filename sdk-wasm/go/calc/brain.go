@@ -19,6 +19,7 @@ const (
 	categoriesMax     = 64
 	lengthMax         = 16384
 	numbersMax        = 64
+	elementsMax       = 16384
 	labelsMax         = 1024
 )
 

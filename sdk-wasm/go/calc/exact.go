@@ -21,6 +21,8 @@ type Answer struct {
 	// Label is empty if the Brain has none.
 	Label   string
 	Numbers map[string]float64
+	// Vectors has the answers with several elements. It is nil if there are none.
+	Vectors map[string][]float64
 }
 
 // Exact answers a request in 64-bit floats, without series or encryption. The stated error of a
@@ -102,10 +104,27 @@ func (r Request) answer(f *formula.Formula) (Answer, error) {
 
 	answer := Answer{Numbers: make(map[string]float64)}
 	for _, number := range f.Numbers {
-		answer.Numbers[number.Name] = results.At(number.Node, 0).Low
+		answer.add(number, results)
 	}
 	if f.Label != nil {
 		answer.Label, _ = f.Label.Choose(results[f.Label.Node.ID])
 	}
 	return answer, nil
+}
+
+func (a *Answer) add(number formula.Number, results formula.Results) {
+	if !number.IsVector() {
+		a.Numbers[number.Name] = results.At(number.Node, 0).Low
+		return
+	}
+
+	elements := make([]float64, number.Node.Length)
+	for i := range elements {
+		elements[i] = results.At(number.Node, i).Low
+	}
+
+	if a.Vectors == nil {
+		a.Vectors = make(map[string][]float64)
+	}
+	a.Vectors[number.Name] = elements
 }

@@ -131,7 +131,16 @@ func (h *plainHost) AnswerLabel(label string) int32 {
 }
 
 func (h *plainHost) AnswerNumber(name string, value float64) int32 {
-	h.answer.Numbers[name] = value
+	if first, repeated := h.answer.Numbers[name]; repeated {
+		delete(h.answer.Numbers, name)
+		h.answer.Vectors[name] = []float64{first}
+	}
+
+	if elements := h.answer.Vectors[name]; elements != nil {
+		h.answer.Vectors[name] = append(elements, value)
+	} else {
+		h.answer.Numbers[name] = value
+	}
 	return 0
 }
 
@@ -203,7 +212,7 @@ func (p *planned) ask(t *testing.T, request Request, noise float64) (answer, err
 			h.outputs[output.Name] = change(output, slices.Clone(h.outputs[output.Name]))
 		}
 
-		h.answer = Answer{Numbers: make(map[string]float64)}
+		h.answer = Answer{Numbers: make(map[string]float64), Vectors: make(map[string][]float64)}
 		if err := brain.RunDecode(h, p.module); err != nil {
 			t.Fatal(err)
 		}

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -54,8 +55,8 @@ func TestClientOnlyPartsAreRecorded(t *testing.T) {
 	}
 
 	for _, pattern := range []string{
-		`^client_only_test.go:25: the number "plain" depends on no decrypted value, .*between Encrypt`,
-		`^client_only_test.go:37: the label depends on no decrypted value for plan=basic, `,
+		`^client_only_test.go:26: the number "plain" depends on no decrypted value, .*between Encrypt`,
+		`^client_only_test.go:38: the label depends on no decrypted value for plan=basic, `,
 	} {
 		if !slices.ContainsFunc(b.Warnings, regexp.MustCompile(pattern).MatchString) {
 			t.Errorf("no warning matches %s", pattern)
@@ -75,5 +76,32 @@ func TestCoveredAnswerRecordsNothing(t *testing.T) {
 	texts, err := b.Texts(nil)
 	if err != nil || len(texts.ClientOnly) > 0 || len(b.Warnings) > 0 {
 		t.Errorf("got %+v with the warnings %q: %v", texts, b.Warnings, err)
+	}
+}
+
+func TestVectorWithAClientOnlyElementIsRecorded(t *testing.T) {
+	b := planned(t, func(b *calc.Brain) {
+		plain := b.Array("x", 2, 5, 9, "")
+		decrypted := calc.Encrypt(plain).Decrypt(0.01)
+
+		b.Answer("padded", calc.Join(b.Constant(0), decrypted), "")
+		b.Answer("partly", calc.Join(decrypted, plain), "")
+		b.Answer("plain", plain, "")
+	})
+
+	texts, err := b.Texts(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got := texts.ClientOnlyFor(b.Manifest, nil).Numbers
+	if !slices.Equal(got, []string{"partly", "plain"}) ||
+		!strings.Contains(b.Warnings[0], `element 2 of the vector "partly" depends on no decrypted`) {
+		t.Errorf("got %q with the warnings %q", got, b.Warnings)
+	}
+
+	lengths := map[string]int{"padded": 3, "partly": 4, "plain": 2}
+	if !reflect.DeepEqual(b.Manifest.Answer.Lengths, lengths) {
+		t.Errorf("the manifest has the lengths %v", b.Manifest.Answer.Lengths)
 	}
 }

@@ -51,6 +51,8 @@ type field struct {
 type number struct {
 	Name string `json:"name"`
 	Unit string `json:"unit"`
+	// Length is 0 for a single number.
+	Length int `json:"length"`
 }
 
 func (d *description) sealed() bool {
@@ -77,7 +79,23 @@ func (d *description) manifest() *abi.Manifest {
 	for _, n := range d.Numbers {
 		m.Answer.Numbers = append(m.Answer.Numbers, n.Name)
 	}
+	m.Answer.Lengths = d.lengths()
 	return m
+}
+
+// lengths returns [abi.Answer.Lengths].
+func (d *description) lengths() (lengths map[string]int) {
+	for _, n := range d.Numbers {
+		if n.Length == 0 {
+			continue
+		}
+
+		if lengths == nil {
+			lengths = make(map[string]int)
+		}
+		lengths[n.Name] = n.Length
+	}
+	return lengths
 }
 
 // errRangeInAbout keeps a range from being declared in two places, of which clients would check

@@ -14,8 +14,8 @@ import (
 )
 
 // AnswerText formats an answer on one line: the label followed by note, or the text, and then the
-// numbers. Numbers that the manifest names are shown with their units, and those in errs with their
-// errors.
+// numbers and the vectors. Those that the manifest names are shown with their units, and those in
+// errs with their errors.
 func AnswerText(
 	m *abi.Manifest, words about.Words, a hostcall.Answer, errs map[string]float64, note string,
 ) string {
@@ -38,7 +38,35 @@ func AnswerText(
 		}
 		parts = append(parts, strings.TrimSpace(n.Name+" "+value+" "+unit))
 	}
+	for _, v := range a.Vectors {
+		parts = append(parts, vectorText(m, words, v, errs))
+	}
 	return strings.Join(parts, "  ")
+}
+
+func vectorText(
+	m *abi.Manifest, words about.Words, v hostcall.Vector, errs map[string]float64,
+) string {
+	bound, known := errs[v.Name]
+
+	// The error must also hold for the digits that are shown.
+	var rounding float64
+	text := v.Name + " " + display.Vector(v.Values, func(value float64) string {
+		digits := significant(value, digitsOf(m, value, bound))
+		shown, _ := strconv.ParseFloat(digits, 64) // It was just formatted.
+		rounding = max(rounding, math.Abs(shown-value))
+		return digits
+	})
+	if known {
+		text += " ± " + display.Bound(bound+rounding)
+	}
+
+	_, unit := words.Quantity(v.Name)
+	text = strings.TrimSpace(text + " " + unit)
+	if len(v.Values) > display.ElementsShownMax {
+		text += fmt.Sprintf(" (%d numbers; --json has all)", len(v.Values))
+	}
+	return text
 }
 
 // digitsOf returns the significant digits that are shown of a number. If the Brain states its own
@@ -81,6 +109,9 @@ func describeAnswer(m *abi.Manifest, words about.Words) string {
 	for _, name := range m.Answer.Numbers {
 		label, unit := words.Quantity(name)
 		text := "the number " + beside(name, label)
+		if length := m.Answer.Lengths[name]; length > 0 {
+			text = fmt.Sprintf("the vector %s of %d numbers", beside(name, label), length)
+		}
 		if unit != "" {
 			text += " in " + unit
 		}

@@ -24,3 +24,18 @@ func TestShownDigitsKeepTheStatedError(t *testing.T) {
 		}
 	}
 }
+
+func TestLongVectorIsAbridged(t *testing.T) {
+	m := &abi.Manifest{Answer: abi.Answer{Numbers: []string{"y"}, Errors: "bounded"}}
+
+	for want, values := range map[string][]float64{
+		"y [1, 2.5] ± 0.25": {1, 2.5},
+		"y [1, 2, 3, …, 9] ± 0.25 (9 numbers; --json has all)": {1, 2, 3, 4, 5, 6, 7, 8, 9},
+	} {
+		answer := hostcall.Answer{Vectors: []hostcall.Vector{{Name: "y", Values: values}}}
+		got := toolchain.AnswerText(m, about.Words{}, answer, map[string]float64{"y": 0.25}, "")
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 	"github.com/cerberus-host/cerberus/internal/stated"
@@ -192,12 +193,17 @@ var writtenDecimals = regexp.MustCompile(`[.,](\d+)\D*$`)
 func defaultTolerance(list []rows.Row, column int) func(expected, statedError float64) float64 {
 	sizes, decimals := []float64{0}, 0
 	for _, row := range list {
-		if v, err := strconv.ParseFloat(row.Label, 64); err == nil && column >= 0 {
+		if column < 0 {
+			break
+		}
+
+		before := len(sizes)
+		for _, v := range expectedNumbers(row.Label) {
 			_, fraction, _ := strings.Cut(strconv.FormatFloat(v, 'f', -1, 64), ".")
 			sizes, decimals = append(sizes, math.Abs(v)), max(decimals, len(fraction))
-			if m := writtenDecimals.FindStringSubmatch(row.Cells[column]); m != nil {
-				decimals = max(decimals, len(m[1]))
-			}
+		}
+		if m := writtenDecimals.FindStringSubmatch(row.Cells[column]); m != nil && len(sizes) > before {
+			decimals = max(decimals, len(m[1]))
 		}
 	}
 	slices.Sort(sizes)
@@ -205,6 +211,17 @@ func defaultTolerance(list []rows.Row, column int) func(expected, statedError fl
 		rounding := math.Pow10(-decimals)/2 + floatTolerance*max(math.Abs(v), sizes[len(sizes)/2])
 		return rounding + statedError
 	}
+}
+
+// expectedNumbers returns the number or the array in a cell, or nil.
+func expectedNumbers(cell string) []float64 {
+	if v, err := strconv.ParseFloat(cell, 64); err == nil {
+		return []float64{v}
+	}
+	if elements, fault := ingest.Array(cell); fault == nil {
+		return elements
+	}
+	return nil
 }
 
 // compare compares a cell with the number that its column names. Without one it takes the answer's
@@ -218,11 +235,15 @@ func (t *CheckedTable) compare(s *Sample, cell string) error {
 	if names := t.manifest.Answer.Numbers; text == "" && len(names) > 0 {
 		name = names[0]
 	}
-	for _, n := range a.Numbers {
-		if ingest.SameColumn(n.Name, t.Column) {
-			name = n.Name
+	for _, candidate := range answerNames(*a) {
+		if ingest.SameColumn(candidate, t.Column) {
+			name = candidate
 		}
 	}
+	if got := a.Vector(name); got != nil {
+		return t.compareVector(name, got, cell, s.Errors[name])
+	}
+
 	got, numeric := a.Get(name)
 	if !numeric {
 		mayDiffer := s.LabelOpen && stated.AgainstFormula(t.manifest)
@@ -235,11 +256,46 @@ func (t *CheckedTable) compare(s *Sample, cell string) error {
 	if err != nil {
 		return fmt.Errorf("the expected %s: %w", name, err)
 	}
+	return t.compareNumber(name, got, want, s.Errors[hostcall.Stem(*a, name)])
+}
+
+// answerNames returns the names of an answer's numbers, of its vectors, and of their elements.
+func answerNames(a hostcall.Answer) (names []string) {
+	for _, n := range a.Flat() {
+		names = append(names, n.Name)
+	}
+	for _, v := range a.Vectors {
+		names = append(names, v.Name)
+	}
+	return names
+}
+
+// compareVector compares a vector with a cell that holds an array, as one of a request does.
+func (t *CheckedTable) compareVector(
+	name string, got []float64, cell string, statedError float64,
+) error {
+	want, fault := ingest.Array(cell)
+	if fault != nil {
+		return errors.New("the expected " + fault.For(name))
+	}
+	if len(want) != len(got) {
+		return fmt.Errorf("%s has %d elements, expected %d", name, len(got), len(want))
+	}
+
+	var first error
+	for i := range got {
+		err := t.compareNumber(fmt.Sprintf("%s[%d]", name, i), got[i], want[i], statedError)
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+func (t *CheckedTable) compareNumber(name string, got, want, statedError float64) error {
 	off := min(math.Abs(got-want), math.MaxFloat64)
 	if t.LargestError == nil || off > *t.LargestError {
 		t.LargestError = &off
 	}
-	if allowed := t.tolerance(want, s.Errors[name]); off > allowed {
+	if allowed := t.tolerance(want, statedError); off > allowed {
 		return fmt.Errorf("%s is %.9g, expected %.9g ± %.2g", name, got, want, allowed)
 	}
 	return nil

@@ -195,7 +195,7 @@ func (c comparison) ask(
 // sameAnswer reports whether two answers are equal up to rounding.
 func sameAnswer(a, b hostcall.Answer) bool {
 	return a.Label == b.Label && a.Text == b.Text &&
-		slices.EqualFunc(a.Numbers, b.Numbers, func(a, b hostcall.Number) bool {
+		slices.EqualFunc(a.Flat(), b.Flat(), func(a, b hostcall.Number) bool {
 			return a.Name == b.Name && math.Abs(a.Value-b.Value) <= guestNear*max(1, math.Abs(a.Value))
 		})
 }

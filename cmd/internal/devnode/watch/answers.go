@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
@@ -30,7 +32,20 @@ func answerText(a *hostcall.Answer) string {
 	for _, n := range a.Numbers {
 		text += fmt.Sprintf(" %s %.9g", n.Name, n.Value)
 	}
+	for _, v := range a.Vectors {
+		text += " " + v.Name + " " + vectorText(v.Values)
+	}
 	return strings.TrimSpace(text)
+}
+
+// vectorText adds a checksum to a long vector, so that a change of an omitted element shows.
+func vectorText(values []float64) string {
+	format := func(value float64) string { return fmt.Sprintf("%.9g", value) }
+	text := display.Vector(values, format)
+	if len(values) <= display.ElementsShownMax {
+		return text
+	}
+	return fmt.Sprintf("%s (checksum %08x)", text, crc32.ChecksumIEEE(fmt.Appendf(nil, "%.9g", values)))
 }
 
 // compare returns the number of new answers whose request is also among the old ones, and those

@@ -44,6 +44,7 @@ type description struct {
 	Schema       any      `json:"schema"`
 	Example      any      `json:"example"`
 
+	Lengths    map[string]int    `json:"lengths,omitempty"`
 	ClientOnly *about.ClientOnly `json:"client_only,omitempty"`
 }
 
@@ -111,7 +112,7 @@ func (s *server) describe(a arguments) (job, error) {
 			Advice: "Pass this module to ask. Nodes can read the values of public_fields.",
 			Untrusted: description{
 				Name: d.Name, Version: d.Version, Title: d.Title, Summary: d.Summary, NotFor: d.NotFor,
-				PublicFields: d.PublicFields, Classes: d.Classes, Numbers: d.Numbers,
+				PublicFields: d.PublicFields, Classes: d.Classes, Numbers: d.Numbers, Lengths: d.Lengths,
 				Calibrated: d.Calibrated, Schema: d.Schema, Example: d.Example, ClientOnly: d.ClientOnly,
 			},
 		}.withRenewal(d.RenewsKeys), nil

@@ -16,11 +16,13 @@ import (
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
-func TestScoreSaysWhatItsCheckCovers(t *testing.T) {
+// serveClientOnly serves a Brain of package statedtest that claims to compute all on the client.
+func serveClientOnly(t *testing.T, m *abi.Manifest) *rig {
+	t.Helper()
 	section := &about.Section{
 		About: about.Version, ClientOnly: []about.ClientOnly{{Numbers: []string{"share"}, Label: true}},
 	}
-	module := statedtest.Module(t, statedtest.Manifest("risk", abi.ErrorsBounded), 0)
+	module := statedtest.Module(t, m, 0)
 	node := hosttest.Start(t, time.Now, nil)
 	node.Install(1, must(section.Attach(module)))
 
@@ -32,6 +34,11 @@ func TestScoreSaysWhatItsCheckCovers(t *testing.T) {
 	t.Cleanup(r.buyer.Close)
 	r.serve(gateway.Options{})
 	<-r.started
+	return r
+}
+
+func TestScoreSaysWhatItsCheckCovers(t *testing.T) {
+	r := serveClientOnly(t, statedtest.Manifest("risk", abi.ErrorsBounded))
 
 	want := &scorev1.ClientOnly{Scores: []string{"share"}, Label: true}
 	for range 2 { // The second reply is the stored one.

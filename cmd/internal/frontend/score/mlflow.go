@@ -176,7 +176,9 @@ func flagOpenLabels(h http.Header, results []*scorev1.Result) {
 
 // checkPredictions refuses a form that a classifier cannot give, before any row is paid for.
 func (m *model) checkPredictions(form string) error {
-	undeclared := func(class string) bool { return !slices.Contains(m.Numbers, class) }
+	undeclared := func(class string) bool {
+		return !slices.Contains(m.Numbers, class) || m.Lengths[class] > 0
+	}
 	switch {
 	case form == Label || len(m.Classes) == 0:
 		return nil
@@ -192,7 +194,7 @@ func (m *model) checkPredictions(form string) error {
 
 // prediction returns the value that the trained model's library gives for the row with index i.
 func (m *model) prediction(i int, r *scorev1.Result, form string) (any, error) {
-	names, classifies := m.Numbers, len(m.Classes) > 0
+	names, classifies := m.scoreNames(), len(m.Classes) > 0
 	switch {
 	case !isAnswer(r):
 		return nil, errRow(i, r)
@@ -237,7 +239,7 @@ func (m *model) hasOutputsOf(r *scorev1.Result, form string) bool {
 	}
 
 	if len(m.Classes) == 0 {
-		return !slices.ContainsFunc(m.Numbers, absent)
+		return !slices.ContainsFunc(m.scoreNames(), absent)
 	}
 	return slices.Contains(m.Classes, r.GetLabel()) &&
 		(form == Label || !slices.ContainsFunc(m.Classes, absent))

@@ -229,7 +229,7 @@ func (s *Server) Describe(
 			Name: m.Name, Version: m.Version, Module: m.Module, Summary: m.Summary, NotFor: m.NotFor,
 			Sealed: m.Sealed, Author: m.Author, Columns: m.Columns, Schema: new(structpb.Struct),
 			Classes: m.Classes, Reasons: m.Reasons, RenewsKeys: m.RenewsKeys,
-			GarbledBytes: uint32(m.GarbledBytes), ClientOnly: clientOnly(m.ClientOnly),
+			GarbledBytes: uint32(m.GarbledBytes), ClientOnly: m.clientOnly(m.ClientOnly),
 		}
 		schema, err := json.Marshal(m.Schema)
 		if err = cmp.Or(err, out.GetSchema().UnmarshalJSON(schema)); err != nil {

@@ -56,7 +56,8 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 	}
 
 	in, err := c.table()
-	if err = cmp.Or(err, checkCount(len(in.rows))); err == nil && c.why {
+	err = cmp.Or(err, checkCount(len(in.rows)), c.model.checkElements(len(in.rows)))
+	if err == nil && c.why {
 		err = gateway.CanExplain(c.model.brain)
 	}
 	if err != nil {

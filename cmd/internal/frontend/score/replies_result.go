@@ -45,10 +45,10 @@ func (m *model) resultBytes(why bool) int {
 	if m.recordedModule != nil {
 		size += quoteBytes
 	}
-	size += proto.Size(&scorev1.Result{ClientOnly: clientOnly(m.ClientOnly)})
+	size += proto.Size(&scorev1.Result{ClientOnly: m.clientOnly(m.ClientOnly)})
 
 	// A classifier that declares no numbers usually has one for each class, and a confidence.
-	names, unknown := m.Numbers, 0
+	names, unknown := m.scoreNames(), 0
 	switch {
 	case len(names) > 0:
 	case len(m.Classes) == 0 || len(m.Classes) >= hostcall.AnswerNumbersMax:

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
@@ -283,30 +284,28 @@ func rowError(err error, retryable bool) *scorev1.RowError {
 	}
 }
 
-func clientOnly(parts *about.ClientOnly) *scorev1.ClientOnly {
+func (m *model) clientOnly(parts *about.ClientOnly) *scorev1.ClientOnly {
 	if parts == nil {
 		return nil
 	}
-	return &scorev1.ClientOnly{Scores: parts.Numbers, Label: parts.Label}
+	return &scorev1.ClientOnly{Scores: hostcall.FlatNames(parts.Numbers, m.Lengths), Label: parts.Label}
 }
 
 // result converts the answer to a row.
 func (c call) result(ctx context.Context, row client.RowAnswer) *scorev1.Result {
 	r := row.Result
 	out := &scorev1.Result{
-		Label: cmp.Or(r.Answer.Label, r.Answer.Text), Scores: make(map[string]float64),
+		Label:   cmp.Or(r.Answer.Label, r.Answer.Text),
 		Notices: r.Notices, Version: r.Version, Module: r.Module.String(),
 		Check: gateway.ProofOf(r.Attestation).State, RenewsKeys: c.model.RenewsKeys, Protocol: r.Protocol,
-		ClientOnly: clientOnly(r.ClientOnly),
+		ClientOnly: c.model.clientOnly(r.ClientOnly),
 	}
 	if !c.model.Sealed {
 		out.Task = r.Task
 	}
-	for _, n := range r.Answer.Numbers {
-		out.Scores[n.Name] = n.Value
-	}
+	out.Scores, out.StatedErrors = scoresOf(r)
 	if p := r.Precision; p != nil {
-		out.StatedErrors, out.Fidelity = p.Numbers, p.Model
+		out.Fidelity = p.Model
 		out.LabelSettled = p.Label == client.LabelSettled
 	}
 	if r.NotGiven != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/english"
 	"github.com/cerberus-host/cerberus/internal/wording"
@@ -46,7 +47,16 @@ type answerView struct {
 	Embedding string
 }
 
-type numberView struct{ name, Label, Value, Unit string }
+type numberView struct {
+	name, Label, Value, Unit string
+	// Elements has those of a vector that is too long for Value.
+	Elements []float64
+}
+
+// List returns all elements with all their digits, as a JSON array.
+func (n numberView) List() string { return jsonArray(n.Elements) }
+
+func jsonArray[T any](values []T) string { return strings.ReplaceAll(fmt.Sprint(values), " ", ", ") }
 
 type readableView struct{ Label, Value string }
 
@@ -99,7 +109,7 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	}
 	v.Doubt = labelDoubt(r)
 	if r.Vector != nil {
-		v.Embedding = strings.ReplaceAll(fmt.Sprint(r.Vector), " ", ", ")
+		v.Embedding = jsonArray(r.Vector)
 	}
 	v.Sure, v.Says = r.Answer.Confidence()
 	v.Calibrated = words.Calibrated
@@ -116,7 +126,21 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 			continue
 		}
 		label, unit := words.Quantity(n.Name)
-		v.Numbers = append(v.Numbers, numberView{n.Name, label, numberText(r, n.Name, n.Value), unit})
+		format, suffix := numberFormat(r, n.Name)
+		v.Numbers = append(v.Numbers, numberView{n.Name, label, format(n.Value) + suffix, unit, nil})
+	}
+	for _, vector := range r.Answer.Vectors {
+		v.Numbers = append(v.Numbers, viewVector(words, r, vector))
+	}
+	return v
+}
+
+func viewVector(words about.Words, r *client.Result, vector client.Vector) numberView {
+	format, suffix := numberFormat(r, vector.Name)
+	v := numberView{name: vector.Name, Value: display.Vector(vector.Values, format) + suffix}
+	v.Label, v.Unit = words.Quantity(vector.Name)
+	if len(vector.Values) > display.ElementsShownMax {
+		v.Elements = vector.Values
 	}
 	return v
 }
@@ -138,12 +162,12 @@ func labelDoubt(r *client.Result) string {
 	}
 }
 
-// numberText formats a number of an answer. If the Brain is sealed or declares its own error, the
-// number has only the digits that its error leaves, and that error.
-func numberText(r *client.Result, name string, value float64) string {
+// numberFormat says how a number of an answer is written. If the Brain is sealed or declares its
+// own error, the number has only the digits that its error leaves, and that error as a suffix.
+func numberFormat(r *client.Result, name string) (format func(float64) string, suffix string) {
 	sealed := r.Attestation.State == client.AttestationMembers
 	if p := r.Precision; p == nil || !sealed && p.Formula == "" || p.Numbers[name] <= 0 {
-		return figure(value)
+		return figure, ""
 	}
 	bound := r.Precision.Numbers[name]
 	digits := max(0, -int(math.Floor(math.Log10(bound))))
@@ -152,7 +176,8 @@ func numberText(r *client.Result, name string, value float64) string {
 	if r.Precision.Sampled { // an estimate, and no bound
 		sign = "± ~"
 	}
-	return fmt.Sprintf("%.*f %s%.*f", digits, value, sign, digits, math.Ceil(bound*scale+.5)/scale)
+	format = func(value float64) string { return fmt.Sprintf("%.*f", digits, value) }
+	return format, " " + sign + format(math.Ceil(bound*scale+.5)/scale)
 }
 
 // confidence is the number that [client.Answer.Confidence] returns.

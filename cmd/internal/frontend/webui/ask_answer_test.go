@@ -38,3 +38,15 @@ func TestPageSaysWhatTheClientComputed(t *testing.T) {
 		t.Errorf("a name became markup: %s", page)
 	}
 }
+
+func TestPageShowsAllElementsOfAVector(t *testing.T) {
+	v, b := newVisitor(t), clinic(t)
+	values := []float64{1, 2, 3, 4, 5.125, 6, 7, 8, 9}
+	result := &client.Result{
+		Answer:    client.Answer{Vectors: []client.Vector{{Name: "x", Values: values}}},
+		Precision: &client.Precision{Numbers: map[string]float64{"x": 0.2}, Formula: "bounded"},
+	}
+
+	wantText(t, v.rendered("answer", viewAnswer(b, result, "en")), "[1.0, 2.0, 3.0, …, 9.0] ± 0.3",
+		"show all 9 numbers", "[1, 2, 3, 4, 5.125, 6, 7, 8, 9]")
+}

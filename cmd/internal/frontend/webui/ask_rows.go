@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -135,6 +136,8 @@ type rowsView struct {
 	Conversation *conversationView
 	// More counts answers that are not shown.
 	More int
+	// Abridged reports that only some elements of a vector are shown.
+	Abridged bool
 }
 
 type rowView struct {
@@ -180,6 +183,12 @@ func (q question) Rows(lang string) *rowsView {
 		for _, n := range a.Answer.Numbers {
 			if n.Name != confidence && len(names) < numberColumnsMax {
 				names = appendNew(names, n.Name)
+			}
+		}
+		for _, vector := range a.Answer.Vectors {
+			v.Abridged = v.Abridged || len(vector.Values) > display.ElementsShownMax
+			if len(names) < numberColumnsMax {
+				names = appendNew(names, vector.Name)
 			}
 		}
 	}

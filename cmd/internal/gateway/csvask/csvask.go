@@ -75,6 +75,7 @@ func Complete(table *client.Rows, answers []Answer) []Answer {
 // need.
 func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) error {
 	l := NewLayout(table.Columns, nil)
+	var vectors []client.Vector
 	for _, a := range answers {
 		if a.Result == nil {
 			continue
@@ -90,7 +91,14 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 				l.Numbers = append(l.Numbers, n.Name)
 			}
 		}
+		vectors = a.Answer.Vectors // Every answer of a Brain has the same ones.
 	}
+
+	l.Lengths = make(map[string]int)
+	for _, v := range vectors {
+		l.Numbers, l.Lengths[v.Name] = append(l.Numbers, v.Name), len(v.Values)
+	}
+
 	if _, err := out.Write(append(l.Header(separator), l.Rows(answers, separator)...)); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}

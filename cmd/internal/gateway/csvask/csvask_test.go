@@ -126,3 +126,30 @@ func TestEachOfSeveralNumbersHasItsError(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+func TestEachElementHasAColumn(t *testing.T) {
+	result := &client.Result{
+		Answer: client.Answer{
+			Numbers: []client.Number{{Name: "n", Value: 7}},
+			Vectors: []client.Vector{{Name: "x", Values: []float64{0.5, -2.5}}},
+		},
+		Attestation: client.Attestation{State: client.AttestationRerun},
+		Precision: &client.Precision{
+			Formula: client.FormulaBounded, Numbers: map[string]float64{"n": 0.1, "x": 0.2},
+		},
+	}
+	answers := []csvask.Answer{{Line: 2, Refused: "no"}, {Line: 3, Result: result}}
+
+	var out strings.Builder
+	if err := csvask.Write(&out, new(client.Rows), answers, ';'); err != nil {
+		t.Fatal(err)
+	}
+
+	const want = csvask.ByteOrderMark +
+		"line;answer;n;x[0];x[1];attestation;refused;stated error;stated error of n;stated error of x\n" +
+		"2;;;;;;no;;;\n" +
+		"3;;7;0,5;-2,5;rerun;;0,2;0,1;0,2\n"
+	if out.String() != want {
+		t.Errorf("got\n%s", &out)
+	}
+}

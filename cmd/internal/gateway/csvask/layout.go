@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
 // A Layout is the columns of a result: "line", some of the table's columns, "answer", the answer's
@@ -19,6 +20,8 @@ import (
 type Layout struct {
 	// Numbers names the answer's numbers. Any other is written among the notices.
 	Numbers []string
+	// Lengths has the length of those among Numbers that are vectors. Each element has a column.
+	Lengths map[string]int
 	// Unlabeled omits "answer". The others add "not given", "notices" and "stated error".
 	Unlabeled, NotGiven, Notices, Bounded bool
 	// EachBounded adds "stated error of NAME" for each of several numbers, which can differ in their
@@ -112,15 +115,26 @@ func (l *Layout) reasons(e *client.Explanation) (cells []string) {
 	return cells
 }
 
+// numberColumns returns the names of the columns for the numbers and the elements.
+func (l *Layout) numberColumns() []string { return hostcall.FlatNames(l.Numbers, l.Lengths) }
+
+// width returns the number of those columns.
+func (l *Layout) width() (columns int) {
+	for _, name := range l.Numbers {
+		columns += max(1, l.Lengths[name])
+	}
+	return columns
+}
+
 // Names returns the distinct names of the columns.
 func (l *Layout) Names() []string {
-	return distinct(l.names, l.label("answer"), l.Numbers, l.trailing())
+	return distinct(l.names, l.label("answer"), l.numberColumns(), l.trailing())
 }
 
 // Numeric reports for each column whether it has numbers of the answer.
 func (l *Layout) Numeric() []bool {
 	numeric := slices.Concat(make([]bool, 1+len(l.copied)+len(l.label(""))),
-		slices.Repeat([]bool{true}, len(l.Numbers)), make([]bool, len(l.trailing())))
+		slices.Repeat([]bool{true}, l.width()), make([]bool, len(l.trailing())))
 	if l.Bounded {
 		numeric[len(numeric)-len(l.trailing())+slices.Index(l.trailing(), "stated error")] = true
 	}
@@ -163,7 +177,7 @@ func (l *Layout) Cells(a Answer) []string {
 		cells = append(cells, text)
 	}
 	if a.Result == nil {
-		return slices.Concat(cells, l.label(""), make([]string, len(l.Numbers)), l.reasons(nil),
+		return slices.Concat(cells, l.label(""), make([]string, l.width()), l.reasons(nil),
 			[]string{"", a.Refused}, l.pick("", "", "", "", ""),
 			l.eachError(func(string) string { return "" }))
 	}
@@ -176,7 +190,12 @@ func (l *Layout) Cells(a Answer) []string {
 	// A regression has no label, and its number may have the name of the label's column.
 	cells = append(cells, l.label(cmp.Or(a.Answer.Label, number("answer")))...)
 	for _, name := range l.Numbers {
-		cells = append(cells, number(name))
+		if l.Lengths[name] == 0 {
+			cells = append(cells, number(name))
+		}
+		for _, element := range a.Answer.Vector(name) {
+			cells = append(cells, formatNumber(element))
+		}
 	}
 	cells = append(cells, l.reasons(a.Reasons)...)
 	notices, notGiven, stated := slices.Clip(a.Notices), "", ""
@@ -219,7 +238,8 @@ func formatNumber(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64)
 
 // Header returns the first line of CSV for spreadsheets.
 func (l *Layout) Header(separator rune) []byte {
-	names := distinct(cellTexts(l.names), l.label("answer"), cellTexts(l.Numbers), l.trailing())
+	numbers := cellTexts(l.numberColumns())
+	names := distinct(cellTexts(l.names), l.label("answer"), numbers, l.trailing())
 	return append([]byte(ByteOrderMark), encode([][]string{names}, separator)...)
 }
 

@@ -35,6 +35,10 @@ func RowBytes(answer abi.Answer, reasons int) int {
 		numbers = hostcall.AnswerNumbersMax
 	}
 
+	for _, length := range answer.Lengths {
+		numbers += length
+	}
+
 	// The main reasons repeat some of the others.
 	return fixedRowBytes + (numbers+2*reasons)*numberBytes + answer.MaxBytes
 }

@@ -250,7 +250,7 @@ func (r *Run) layout(ctx context.Context, copied []int) (_ csvask.Layout, fixed 
 	}
 
 	l := csvask.NewLayout(r.Table.Columns, copied)
-	l.Numbers = shape.Numbers
+	l.Numbers, l.Lengths = shape.Numbers, shape.Lengths
 	l.EachBounded = stated.AgainstFormula(r.Brain.Manifest())
 	l.Bounded = shape.Model == client.ModelBounded || l.EachBounded
 	l.NotGiven = true

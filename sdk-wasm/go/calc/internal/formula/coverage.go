@@ -2,17 +2,35 @@ package formula
 
 import "slices"
 
+// An Uncovered is a number or a vector of the answer with some elements that the node cannot change.
+type Uncovered struct {
+	Number
+
+	// Element is the index of the first of them, or -1 if that is so for all.
+	Element int
+}
+
 // ClientOnly returns the numbers of the answer that depend on no decrypted value, and reports
 // whether that is so for its label. ranges is the result of [Formula.Ranges].
-func (f *Formula) ClientOnly(ranges Results) (numbers []Number, label bool) {
+func (f *Formula) ClientOnly(ranges Results) (numbers []Uncovered, label bool) {
 	covered := property[bool]{
 		sum:     func(a, b bool) bool { return a || b },
 		element: ranges.dependsOnNode,
 	}.of(f)
 
 	for _, number := range f.Numbers {
-		if !covered[number.Node.ID][0] {
-			numbers = append(numbers, number)
+		elements := covered[number.Node.ID]
+		if !slices.Contains(elements, true) {
+			numbers = append(numbers, Uncovered{number, -1})
+			continue
+		}
+
+		// A constant among decrypted elements, such as the first of a running sum, claims nothing.
+		for i := range elements {
+			if !elements[i] && !ranges.At(number.Node, i).IsPoint() {
+				numbers = append(numbers, Uncovered{number, i})
+				break
+			}
 		}
 	}
 	if f.Label == nil {

@@ -67,7 +67,9 @@ func (f *Formula) checkLike(other *Formula) {
 	}
 
 	for _, number := range f.Numbers {
-		same := func(n Number) bool { return n.Name == number.Name && n.Unit == number.Unit }
+		same := func(n Number) bool {
+			return n.Name == number.Name && n.Unit == number.Unit && n.Node.Length == number.Node.Length
+		}
 		if !slices.ContainsFunc(other.Numbers, same) {
 			FailAt(number.Site, "the answer "+strconv.Quote(number.Name)+fix)
 		}
@@ -97,13 +99,13 @@ func checkUsed(variants []*Formula) {
 
 	// The last of them is the one that was dropped, and the others only lead to it.
 	if unused != nil {
-		lines := make(map[string]bool)
+		lines, usedLines := make(lineCache), make(map[string]bool)
 		for _, n := range used {
-			lines[n.Site.String()] = true
+			usedLines[lines.of(n.Site)] = true
 		}
 
 		for _, n := range slices.Backward(unused) {
-			if !lines[n.Site.String()] {
+			if !usedLines[lines.of(n.Site)] {
 				FailAt(n.Site, "this result is never used; an operation returns a new value, so assign it "+
 					"and use that, or remove the line")
 			}
@@ -114,10 +116,29 @@ func checkUsed(variants []*Formula) {
 	checkTablesUsed(variants[0].Tables, used)
 }
 
+// A lineCache has the lines of call stacks. Finding one is slow, and a loop repeats the same stack.
+type lineCache map[[framesMax]uintptr]string
+
+func (c lineCache) of(site Site) string {
+	var stack [framesMax]uintptr
+	copy(stack[:], site)
+
+	if _, known := c[stack]; !known {
+		c[stack] = site.String()
+	}
+	return c[stack]
+}
+
 func checkFieldsUsed(fields []*Field, used []*Node) {
+	read := make(map[string]bool)
+	for _, n := range used {
+		if n.Field != nil {
+			read[n.Field.Name] = true
+		}
+	}
+
 	for _, field := range fields {
-		reads := func(n *Node) bool { return n.Field != nil && n.Field.Name == field.Name }
-		if !field.Public && !slices.ContainsFunc(used, reads) {
+		if !field.Public && !read[field.Name] {
 			FailAt(field.Site, "the answer does not depend on "+strconv.Quote(field.Name)+
 				"; use the field, or remove it")
 		}
@@ -127,7 +148,14 @@ func checkFieldsUsed(fields []*Field, used []*Node) {
 // checkTablesUsed fails for a secret table without an effect, which would seal the Brain for
 // nothing. A public one may serve only for its names.
 func checkTablesUsed(tables []*Table, used []*Node) {
-	isUsed := func(n *Node) bool { return slices.Contains(used, n) }
+	secrets := make(map[*Node]bool)
+	for _, n := range used {
+		if n.Secret {
+			secrets[n] = true
+		}
+	}
+
+	isUsed := func(n *Node) bool { return secrets[n] }
 	for _, t := range tables {
 		if t.Secret && !slices.ContainsFunc(t.Rows, isUsed) {
 			FailAt(t.Site, "the answer does not depend on "+t.File+"; use the table, or remove it")

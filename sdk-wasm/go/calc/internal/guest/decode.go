@@ -15,7 +15,7 @@ import (
 const errorSteps = 16
 
 // Decode implements [brain.Brain]. In an error run, each output ends with a radius, and the answer
-// has the largest error of each number, and the label only if it is settled.
+// has the largest error of each number and element, and the label only if it is settled.
 func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 	f, plan, err := m.load(res.Call)
 	if err != nil {
@@ -29,13 +29,13 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 		return errors.Join(res.Err(), err)
 	}
 
-	evaluate := func(decrypted map[int][]interval.Interval) formula.Results {
-		return f.Evaluate(nodes, errorSteps, func(n *formula.Node) []interval.Interval {
+	leaves := func(decrypted map[int][]interval.Interval) func(*formula.Node) []interval.Interval {
+		return func(n *formula.Node) []interval.Interval {
 			if n.Op == formula.Decrypt {
 				return decrypted[n.ID]
 			}
 			return reading.Leaf(n)
-		})
+		}
 	}
 
 	points, ranges := m.readOutputs(res, plan)
@@ -43,7 +43,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 		return res.Err()
 	}
 
-	centre := evaluate(points)
+	centre := f.Evaluate(nodes, errorSteps, leaves(points))
 	if !centre.Finite(nodes) {
 		return formula.ErrNotFinite
 	}
@@ -52,7 +52,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 		return nil
 	}
 
-	around := evaluate(ranges)
+	around := f.Enclose(nodes, errorSteps, leaves(ranges))
 	if !around.Finite(nodes) {
 		return formula.ErrNotFinite
 	}
@@ -102,8 +102,10 @@ func nearestWhole(v float64) float64 { return math.Round(v) + 0 }
 
 func answerValues(ans *brain.Answer, f *formula.Formula, results formula.Results) {
 	for _, number := range f.Numbers {
-		// Adding zero turns a negative zero into a positive one.
-		ans.Number(number.Name, results.At(number.Node, 0).Low+0)
+		for i := range number.Node.Length {
+			// Adding zero turns a negative zero into a positive one.
+			ans.Number(number.Name, results.At(number.Node, i).Low+0)
+		}
 	}
 
 	if f.Label != nil {
@@ -114,7 +116,9 @@ func answerValues(ans *brain.Answer, f *formula.Formula, results formula.Results
 
 func answerErrors(ans *brain.Answer, f *formula.Formula, centre, around formula.Results) {
 	for _, number := range f.Numbers {
-		ans.Number(number.Name, around.At(number.Node, 0).Distance(centre.At(number.Node, 0)))
+		for i := range number.Node.Length {
+			ans.Number(number.Name, around.At(number.Node, i).Distance(centre.At(number.Node, i)))
+		}
 	}
 
 	if f.Label == nil {

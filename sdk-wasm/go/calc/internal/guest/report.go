@@ -31,9 +31,7 @@ func describeBrain(variants []*formula.Formula) string {
 		"intended_use", quote(first.IntendedUse),
 		"limits_of_use", quote(first.LimitsOfUse),
 		"fields", array(first.Fields, describeField),
-		"numbers", array(first.Numbers, func(n formula.Number) string {
-			return object("name", quote(n.Name), "unit", quote(n.Unit))
-		}),
+		"numbers", array(first.Numbers, describeNumber),
 		"labels", array(labels, quote),
 		"tables", array(distinctTables(variants), describeTable),
 		"warnings", array(found.warnings, quote),
@@ -42,6 +40,14 @@ func describeBrain(variants []*formula.Formula) string {
 		"variants", strconv.Itoa(len(variants)),
 		"sampled", strconv.FormatBool(slices.ContainsFunc(variants, (*formula.Formula).Sampled)),
 	)
+}
+
+func describeNumber(n formula.Number) string {
+	var length string
+	if n.IsVector() {
+		length = strconv.Itoa(n.Node.Length)
+	}
+	return object("name", quote(n.Name), "unit", quote(n.Unit), "length", length)
 }
 
 func describeField(field *formula.Field) string {

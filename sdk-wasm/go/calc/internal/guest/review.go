@@ -20,7 +20,9 @@ type review struct {
 type clientPart struct {
 	// name is empty for the label.
 	name string
-	site formula.Site
+	// subject names the part in a warning.
+	subject string
+	site    formula.Site
 }
 
 func reviewVariants(variants []*formula.Formula) *review {
@@ -43,13 +45,17 @@ func reviewVariants(variants []*formula.Formula) *review {
 }
 
 func (r *review) addTies(variant int, ties []formula.Tie) {
+	known := make(map[string]bool)
 	for _, tie := range ties {
 		text := object(
 			"warning", quote(tie.Warning),
 			"variant", strconv.Itoa(variant),
 			"outputs", array(tie.Outputs, strconv.Itoa),
 		)
-		r.ties = appendNew(r.ties, text)
+		if !known[text] {
+			known[text] = true
+			r.ties = append(r.ties, text)
+		}
 	}
 }
 
@@ -58,12 +64,24 @@ func clientParts(f *formula.Formula, ranges formula.Results) []clientPart {
 
 	var parts []clientPart
 	for _, number := range numbers {
-		parts = append(parts, clientPart{number.Name, number.Site})
+		parts = append(parts, clientPart{number.Name, subjectOf(number), number.Site})
 	}
 	if label {
-		parts = append(parts, clientPart{site: f.Label.Site})
+		parts = append(parts, clientPart{subject: "the label", site: f.Label.Site})
 	}
 	return parts
+}
+
+func subjectOf(number formula.Uncovered) string {
+	name := strconv.Quote(number.Name)
+	switch {
+	case number.Element >= 0:
+		return "element " + strconv.Itoa(number.Element) + " of the vector " + name
+	case number.IsVector():
+		return "the vector " + name
+	default:
+		return "the number " + name
+	}
 }
 
 // addClientOnly adds one entry for the parts that all variants have, and one for each variant that
@@ -105,15 +123,13 @@ func (r *review) addEntry(
 
 	var numbers []string
 	for _, part := range parts {
-		subject := "the label"
 		if part.name != "" {
-			subject = "the number " + strconv.Quote(part.name)
 			numbers = append(numbers, part.name)
 		}
 
-		r.warnings = append(r.warnings, part.site.String()+": "+subject+" depends on no decrypted "+
-			"value"+where+", so the client computes it alone and nothing attests it; to have it "+
-			"attested, compute it between Encrypt and Decrypt")
+		r.warnings = append(r.warnings, part.site.String()+": "+part.subject+" depends on no "+
+			"decrypted value"+where+", so the client computes it alone and nothing attests it; to have "+
+			"it attested, compute it between Encrypt and Decrypt")
 	}
 
 	r.clientOnly = append(r.clientOnly, object(
@@ -121,11 +137,4 @@ func (r *review) addEntry(
 		"numbers", array(numbers, quote),
 		"label", strconv.FormatBool(len(numbers) < len(parts)),
 	))
-}
-
-func appendNew(list []string, text string) []string {
-	if slices.Contains(list, text) {
-		return list
-	}
-	return append(list, text)
 }
