@@ -71,19 +71,32 @@ func isLinear(n *formula.Node) bool {
 	return n.Op == formula.Add || n.Op == formula.Sub || isPolynomial(n) && byConstant
 }
 
-// isCurve reports whether a node is computed by a series. A multiple of a curve, or its sum with a
-// line, is left out, so that values which differ only in that way share their series.
+// isCurve reports whether a node is computed by a series, or by a surface. A multiple of a curve,
+// or its sum with a line, is left out, so that values which differ only so share their series.
 func (l *lowering) isCurve(n *formula.Node) bool {
+	if l.surfaces[n] != nil {
+		return true
+	}
+
 	straight := func(operand *formula.Node) bool { return !l.chains[operand.ID].bent }
 	return l.chains[n.ID].curved && (!isLinear(n) || !slices.ContainsFunc(n.Operands, straight))
 }
 
 // curve returns a node as a function of its chain's base.
 func (l *lowering) curve(n *formula.Node) curve {
-	c := curve{base: l.chains[n.ID].base, trends: make([]formula.Trend, n.ID+1)}
-	isLeaf := func(m *formula.Node) bool { return m == c.base || m.IsScalarConstant() }
+	base := l.chains[n.ID].base
+	isLeaf := func(m *formula.Node) bool { return m == base || m.IsScalarConstant() }
+	return l.curveOf([]*formula.Node{n}, base, isLeaf)
+}
 
-	for _, m := range n.Formula.Reach([]*formula.Node{n}, isLeaf) {
+// curveOf returns the curve that leads from a base and other leaves to the last of some roots.
+func (l *lowering) curveOf(
+	roots []*formula.Node, base *formula.Node, isLeaf func(*formula.Node) bool,
+) curve {
+	nodes := base.Formula.Reach(roots, isLeaf)
+
+	c := curve{base: base, trends: make([]formula.Trend, nodes[len(nodes)-1].ID+1)}
+	for _, m := range nodes {
 		if isLeaf(m) {
 			c.trends[m.ID].Value = l.ranges.At(m, 0)
 		} else {
@@ -146,8 +159,8 @@ func (c curve) operands(link *formula.Node) (left, right *formula.Trend) {
 
 // target returns the curve on a domain, as a function of a register with that scale.
 func (c curve) target(domain interval.Interval, scale Scale, drift float64) series.Target {
-	// Scaling rounds, and a steep function would magnify a last bit that is missing at an end.
-	rounding := 0x1p-50 * (math.Abs(scale.Offset) + math.Abs(scale.Factor))
+	// A steep function would magnify a last bit that is missing at an end.
+	rounding := scale.rounding()
 	argument := func(t interval.Interval) interval.Interval {
 		return scale.Value(t).Widen(rounding).Clamp(domain)
 	}
@@ -169,6 +182,19 @@ func (c curve) target(domain interval.Interval, scale Scale, drift float64) seri
 	return target
 }
 
+// rounding bounds that of [Scale.Value], for numbers within [-1, 1].
+func (s Scale) rounding() float64 { return 0x1p-50 * (math.Abs(s.Offset) + math.Abs(s.Factor)) }
+
+// addSeries lists a further series, and returns its degree.
+func (l *lowering) addSeries(domain interval.Interval, corner bool) int {
+	index := len(l.Series)
+	l.Series = append(l.Series, Series{l.node.Site, domain, corner})
+	if index < len(l.choices.Degrees) {
+		return l.choices.Degrees[index]
+	}
+	return DegreeMin
+}
+
 // series emits a series for a function of some forms.
 func (l *lowering) series(forms []form, function curve) []form {
 	domain := forms[0].exact
@@ -179,12 +205,7 @@ func (l *lowering) series(forms []form, function curve) []form {
 	argument, scale, drift := l.argument(forms)
 	target := function.target(domain, scale, drift.total())
 
-	degree := DegreeMin
-	if index := len(l.Series); index < len(l.choices.Degrees) {
-		degree = l.choices.Degrees[index]
-	}
-	l.Series = append(l.Series, Series{l.node.Site, domain, function.hasCorner(domain)})
-
+	degree := l.addSeries(domain, function.hasCorner(domain))
 	fitted, _ := series.Fit(target.At, degree)
 	bound := fitted.Bound(target)
 	if !bound.Range.Widen(bound.Error).Finite() {
@@ -233,19 +254,27 @@ func (l *lowering) emitSeries(
 	scale := scaleFor(exact.Widen(errors.total()), l.gain(), false)
 
 	fitted[0] -= scale.Offset
-	coefficients := l.reserve(len(fitted))
-	for k, coefficient := range fitted {
-		coefficients[k] = l.quantise(public(coefficient / scale.Factor))
-	}
+	step := l.emitChebyshev(argument, fitted, scale.Factor)
 
 	rounding := deviation{constantError * float64(len(fitted))}
 	result := slot{scale.Register(exact), rounding.plus(1/scale.Factor, errors)}
-	r := &register{
-		step:  l.emit(Step{Op: Chebyshev, A: argument.step}, coefficients),
-		slots: slices.Repeat([]slot{result}, len(argument.slots)),
-	}
+	return uniformForms(step, len(argument.slots), result, scale)
+}
 
-	forms := make([]form, len(r.slots))
+// emitChebyshev emits a series in some unit, and returns its step.
+func (l *lowering) emitChebyshev(argument *register, fitted series.Series, unit float64) int {
+	coefficients := l.reserve(len(fitted))
+	for k, coefficient := range fitted {
+		coefficients[k] = l.quantise(public(coefficient / unit))
+	}
+	return l.emit(Step{Op: Chebyshev, A: argument.step}, coefficients)
+}
+
+// uniformForms returns the values of a step whose slots are all alike.
+func uniformForms(step, length int, each slot, scale Scale) []form {
+	r := &register{step: step, slots: slices.Repeat([]slot{each}, length)}
+
+	forms := make([]form, length)
 	for i := range forms {
 		forms[i] = slotForm(r, i, scale)
 	}

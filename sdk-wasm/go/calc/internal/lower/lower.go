@@ -84,6 +84,10 @@ type lowering struct {
 	means      map[*formula.Node][]form
 	// symbols counts the symbols of all roundings so far.
 	symbols int
+	// depths has the series in a row before each node, and patches counts the work for surfaces.
+	depths   []int
+	surfaces map[*formula.Node]*surface
+	patches  int
 	// secrets counts the secret constants so far.
 	secrets int
 	// node is the one that is being lowered, and gets the blame for a mistake.
@@ -103,10 +107,12 @@ func Lower(f *formula.Formula, choices Choices, reveal bool) *Result {
 		broadcasts: make(map[repetition]form),
 		factors:    make(map[repetition][]form),
 		means:      make(map[*formula.Node][]form),
+		surfaces:   make(map[*formula.Node]*surface),
 	}
 	if reveal {
 		l.tables = f.TableRanges()
 	}
+	l.depths = seriesDepths(f, l.chains)
 	l.whole = f.Whole(l.ranges)
 	l.known = findKnown(f, l.ranges)
 	l.Plan.Fingerprint = f.Fingerprint()
@@ -131,6 +137,8 @@ func (l *lowering) sources(n *formula.Node) []*formula.Node {
 	switch {
 	case n.Op == formula.Encrypt:
 		return nil
+	case l.findSurface(n) != nil:
+		return l.surfaces[n].sources()
 	case l.isCurve(n):
 		return []*formula.Node{l.chains[n.ID].base}
 	case l.covaried(n) != nil:
@@ -147,6 +155,8 @@ func (l *lowering) lower(n *formula.Node) []form {
 	switch {
 	case n.Op == formula.Encrypt:
 		return l.input(n)
+	case l.surfaces[n] != nil:
+		return l.settleAll(n, l.surface(n))
 	case l.isCurve(n):
 		return l.settleAll(n, l.series(l.formsOf(l.chains[n.ID].base), l.curve(n)))
 	case l.covaried(n) != nil:

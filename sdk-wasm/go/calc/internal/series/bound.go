@@ -61,7 +61,7 @@ type Bound struct {
 // halves those whose bound is much larger than any error that is known to occur.
 func (s Series) Bound(target Target) Bound {
 	b := &bounder{series: s, target: target, curvature: s.curvature()}
-	b.evaluation = evaluationError * s.size()
+	b.evaluation = evaluationError * s.Size()
 	b.Range = interval.Point(target.At(0))
 
 	ends := make([]node, firstCells+1)

@@ -23,11 +23,8 @@ type samples struct{ points, values []float64 }
 // Nothing relies on the quality of the fit, whose error is only sampled here: [Series.Bound]
 // establishes it.
 func Fit(f func(float64) float64, degree int) (best Series, bestError float64) {
-	var s samples
-	count := pointsPerDegree * (degree + 1)
-	for j := range count {
-		t := -math.Cos(math.Pi * (float64(j) + 0.5) / float64(count))
-		s.points = append(s.points, t)
+	s := samples{points: chebyshevNodes(pointsPerDegree * (degree + 1))}
+	for _, t := range s.points {
 		s.values = append(s.values, f(t))
 	}
 
@@ -50,6 +47,15 @@ func Fit(f func(float64) float64, degree int) (best Series, bestError float64) {
 		}
 	}
 	return best, bestError
+}
+
+// chebyshevNodes returns the zeros of the polynomial of that degree, in order.
+func chebyshevNodes(count int) []float64 {
+	points := make([]float64, count)
+	for j := range points {
+		points[j] = -math.Cos(math.Pi * (float64(j) + 0.5) / float64(count))
+	}
+	return points
 }
 
 // expansion returns the truncated Chebyshev expansion.

@@ -8,6 +8,8 @@
 // The reference is the function in floats, and that can jump: log(1 - sigmoid(x)) has steps of
 // 0.002 near 30. So the slope is that of the real function, and the second bound adds twice the
 // distance between the two. A function that is only sampled has no slope, and keeps the first.
+//
+// A smooth function of two numbers becomes a [Surface], whose error an [Atlas] bounds.
 package series
 
 import (
@@ -54,8 +56,17 @@ func (c curvature) between(low, high float64) float64 {
 	return min(c.largest, (c.square+c.linear/math.Sqrt(inside))/inside)
 }
 
-// size bounds the series on [-1, 1].
-func (s Series) size() float64 {
+// Times returns a multiple of the series.
+func (s Series) Times(factor float64) Series {
+	multiple := make(Series, len(s))
+	for k, coefficient := range s {
+		multiple[k] = factor * coefficient
+	}
+	return multiple
+}
+
+// Size bounds the series on [-1, 1].
+func (s Series) Size() float64 {
 	var size float64
 	for _, coefficient := range s {
 		size += math.Abs(coefficient)
