@@ -60,10 +60,20 @@ type output struct {
 	Errors []float64 `json:"errors"`
 	// Whole reports that some elements are whole numbers.
 	Whole bool `json:"whole"`
+	// Growth is a sentence on where the range explodes, and ByLength a line that divides a vector by
+	// its length. Both may be empty.
+	Growth   string `json:"growth"`
+	ByLength string `json:"by_length"`
 }
 
+// A series stands for a function on the node. The planners of earlier SDKs report only its line.
 type series struct {
 	Site string `json:"site"`
+	// Argument is the range of the function's argument, and Corner reports that its slope jumps there.
+	Argument [2]float64 `json:"argument"`
+	Corner   bool       `json:"corner"`
+	// Secret reports that the function depends on a secret table.
+	Secret bool `json:"secret"`
 }
 
 func parseCandidate(response entries, l layout) (*candidate, error) {
@@ -86,7 +96,8 @@ func parseCandidate(response entries, l layout) (*candidate, error) {
 // wellFormed checks every index, so that only the host's own checks remain.
 func (c *candidate) wellFormed() bool {
 	for _, s := range c.Steps {
-		if !s.wellFormed(c) {
+		takesTwo := s.Op == "add" || s.Op == "mul"
+		if !s.wellFormed(c) || takesTwo && !c.hasStep(s.B) {
 			return false
 		}
 	}
@@ -108,6 +119,17 @@ func (o output) deviation() float64 {
 	return total
 }
 
+// part returns the error that a series adds, in the author's unit.
+func (o output) part(series int) float64 {
+	if series+1 >= len(o.Errors) {
+		return 0
+	}
+	return float64(o.Errors[series+1] * o.Unit)
+}
+
+// leastError returns the least error that a manifest can state, in the author's unit.
+func (o output) leastError() float64 { return float64(o.Bound) * o.Unit / million }
+
 // errorPPM returns the error of constants and series as a manifest states it. It is a float because
 // it may be too large for one. A sealed Brain's is coarse, as in an import.
 func (o output) errorPPM(sealed bool) float64 {
@@ -127,16 +149,7 @@ func (o output) fitError(sealed bool) float64 {
 // addTo adds the candidate's vectors and tensor to a manifest, and returns the model with its
 // constants.
 func (c *candidate) addTo(m *abi.Manifest, model []byte, sealed bool) []byte {
-	for _, input := range c.Inputs {
-		input.Packing, input.When = abi.PackSlots, c.when()
-		m.Inputs = append(m.Inputs, input)
-	}
-	for _, o := range c.Outputs {
-		m.Outputs = append(m.Outputs, abi.Output{
-			Name: o.Name, Length: o.Length, Bound: o.Bound, When: c.when(),
-			ErrorPPM: int(min(o.errorPPM(sealed), million)),
-		})
-	}
+	c.addVectors(m, sealed)
 	if c.constants == "" {
 		return model
 	}
@@ -152,6 +165,19 @@ func (c *candidate) addTo(m *abi.Manifest, model []byte, sealed bool) []byte {
 	model = append(model, c.constants...)
 	m.Model.Digest, m.Model.Bytes = abi.SumDigest(model), int64(len(model))
 	return model
+}
+
+func (c *candidate) addVectors(m *abi.Manifest, sealed bool) {
+	for _, input := range c.Inputs {
+		input.Packing, input.When = abi.PackSlots, c.when()
+		m.Inputs = append(m.Inputs, input)
+	}
+	for _, o := range c.Outputs {
+		m.Outputs = append(m.Outputs, abi.Output{
+			Name: o.Name, Length: o.Length, Bound: o.Bound, When: c.when(),
+			ErrorPPM: int(min(o.errorPPM(sealed), million)),
+		})
+	}
 }
 
 func (c *candidate) when() map[string]string {

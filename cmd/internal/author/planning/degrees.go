@@ -47,11 +47,70 @@ func (c *candidate) raisedDegrees(sealed bool) []int {
 	degrees := slices.Clone(c.layout.Degrees)
 	for i, part := range parts {
 		if part == largest || part >= comparablePart*largest && part*o.Unit > o.Accuracy {
-			degrees[i] = offered[slices.Index(offered, degrees[i])+1]
+			degrees = raisedAt(degrees, i)
 		}
 	}
 	return degrees
 }
+
+// raisedAt returns the degrees in which one series is a step higher, or nil at the highest.
+func raisedAt(degrees []int, series int) []int {
+	offered := offeredDegrees()
+	index, _ := slices.BinarySearch(offered, degrees[series]+1)
+	if index == len(offered) {
+		return nil
+	}
+
+	raised := slices.Clone(degrees)
+	raised[series] = offered[index]
+	return raised
+}
+
+// atMost reports whether no series has a higher degree than in some others.
+func atMost(degrees, others []int) bool {
+	return slices.EqualFunc(degrees, others, func(degree, other int) bool { return degree <= other })
+}
+
+func sum(degrees []int) (total int) {
+	for _, degree := range degrees {
+		total += degree
+	}
+	return total
+}
+
+// leastLevels returns the levels that a candidate's products and series would take at some degrees.
+// If a series has several steps or none, they keep their present degrees.
+func (c *candidate) leastLevels(degrees []int) int {
+	var own []int
+	for _, s := range c.Steps {
+		if s.Op == "chebyshev" {
+			own = append(own, s.Count-1)
+		}
+	}
+	if len(own) != len(degrees) {
+		degrees = own
+	}
+
+	levels, most := make([]int, len(c.Steps)), 0
+	for i, s := range c.Steps {
+		switch s.Op {
+		case "input":
+		case "add":
+			levels[i] = max(levels[s.A], levels[s.B])
+		case "mul":
+			levels[i] = max(levels[s.A], levels[s.B]) + 1
+		case "chebyshev":
+			levels[i] = levels[s.A] + bits.Len(uint(degrees[0]))
+			degrees = degrees[1:]
+		default:
+			levels[i] = levels[s.A]
+		}
+		most = max(most, levels[i])
+	}
+	return most
+}
+
+func (c *candidate) ownLevels() int { return c.leastLevels(c.layout.Degrees) }
 
 // degreesBelow returns the next degrees below one, the lowest first.
 //

@@ -31,8 +31,9 @@ type trial struct {
 	model    fhe.Model
 	// compiler is the version that judges the trial.
 	compiler squeeze.Version
-	// work is the cost of the Plan.
-	work int64
+	// work is the cost of the Plan, and levels its depth.
+	work   int64
+	levels int
 
 	// encryption has the error that encryption adds to each output, in the author's unit. It is nil
 	// until the trial is judged.
@@ -81,6 +82,9 @@ func (c *candidate) price(d *description, params string) (*trial, error) {
 		return nil, err
 	}
 	t.compiler, t.work = options.Version, squeeze.Work(plan)
+	for _, input := range plan.Inputs {
+		t.levels = max(t.levels, input.Level)
+	}
 	return t, nil
 }
 
@@ -134,11 +138,14 @@ func noiseOf(noise fhe.Noise, name string) fhe.OutputNoise {
 // infinite if a node would refuse the Brain.
 func (t *trial) totalError(index int) float64 {
 	o, sealed := t.Outputs[index], t.seal != nil
-	if o.errorPPM(sealed) > million || t.toleranceBits < 1 && !sealed {
+	if o.errorPPM(sealed) > million || t.unpromised() {
 		return math.Inf(1)
 	}
 	return o.fitError(sealed) + t.encryption[index]
 }
+
+// unpromised reports whether a judged trial is public, and its manifest can promise no tolerance.
+func (t *trial) unpromised() bool { return t.seal == nil && t.toleranceBits < 1 }
 
 // excess returns the output that is furthest from its accuracy, and the ratio of its error to that
 // accuracy. The trial passes if the ratio is at most 1.
@@ -169,11 +176,11 @@ func (c *candidate) fitExcess(sealed bool) (index int, ratio float64) {
 	return worstOutput(c.Outputs, func(i int) float64 { return c.Outputs[i].fitError(sealed) })
 }
 
-// deviationExcess is the ratio of [candidate.fitExcess] before a manifest rounds it up. Unlike that
-// rounding, it is nearly the same for all layouts with the candidate's degrees.
-func (c *candidate) deviationExcess() float64 {
+// excessWith is the ratio of [trial.excess] with given errors of encryption, before a manifest
+// rounds the fit up. Unlike that rounding, the fit is nearly the same for all layouts.
+func (c *candidate) excessWith(encryption []float64) float64 {
 	_, ratio := worstOutput(c.Outputs, func(i int) float64 {
-		return c.Outputs[i].deviation() * c.Outputs[i].Unit
+		return c.Outputs[i].offset() + encryption[i]
 	})
 	return ratio
 }

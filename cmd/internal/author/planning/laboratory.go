@@ -1,20 +1,24 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
-	"strings"
+
+	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// relaxationsMax bounds how often the accuracies are loosened to find some that can be reached.
-const relaxationsMax = 64
-
-// cornerPart is the part of an output's bound from which on a series may err because of a corner.
-const cornerPart = 1e-4
+const (
+	// relaxationsMax bounds how often the accuracies are loosened to find some that can be reached.
+	relaxationsMax = 64
+	// nearMiss is the excess of the closest trial up to which other degrees may still pass.
+	nearMiss = 1.25
+	// lastResortGain is the factor by which the costly set must shrink the error, to be advised.
+	lastResortGain = 2
+)
 
 // A laboratory runs the searches for one Brain, and remembers their candidates and trials, because
 // later searches meet the same ones.
@@ -24,31 +28,23 @@ type laboratory struct {
 	// sets are the parameter sets that may be used, smallest first.
 	sets []string
 
-	candidates map[string]*candidate
-	trials     map[trialKey]*trial
+	candidates map[string]outcome[candidate]
+	trials     map[trialKey]outcome[trial]
 	// relaxed has an error for each line whose own cannot be reached.
 	relaxed map[string]relaxation
 	// tightened has the lines whose whole numbers are to be exact.
 	tightened []string
 }
 
+type outcome[T any] struct {
+	value *T
+	err   error
+}
+
 type trialKey struct {
 	candidate *candidate
 	params    string
 }
-
-// A relaxation replaces the accuracy of the calls of Decrypt on one line.
-type relaxation struct {
-	asked, reached float64
-	// cause is a remark on what limits the accuracy.
-	cause string
-}
-
-// An inaccurateError ends a search in which no trial has passed.
-type inaccurateError struct{ closest *trial }
-
-// Error implements error.
-func (*inaccurateError) Error() string { return "no layout is accurate enough" }
 
 func newLaboratory(p planner, d *description) *laboratory {
 	sets := parameterSets()
@@ -57,27 +53,34 @@ func newLaboratory(p planner, d *description) *laboratory {
 	}
 
 	return &laboratory{
-		planner: p, description: d, sets: sets, candidates: make(map[string]*candidate),
-		trials: make(map[trialKey]*trial), relaxed: make(map[string]relaxation),
+		planner: p, description: d, sets: sets, candidates: make(map[string]outcome[candidate]),
+		trials: make(map[trialKey]outcome[trial]), relaxed: make(map[string]relaxation),
 	}
 }
 
 func (lab *laboratory) sealed() bool { return lab.description.sealed() }
 
-// plan returns the candidate for a layout, with the accuracies that now apply.
-func (lab *laboratory) plan(ctx context.Context, variant int, l layout) (c *candidate, err error) {
-	key := fmt.Sprint(variant, l)
-	c = lab.candidates[key]
-	if c == nil {
-		if c, err = lab.planner.plan(ctx, lab.description, variant, l, false); err != nil {
-			return nil, err
-		}
+// first returns the candidate with the usual layout and the lowest degrees.
+func (lab *laboratory) first(ctx context.Context, variant int) (*candidate, error) {
+	return lab.plan(ctx, variant, layoutsFor(nil)[0])
+}
 
-		// A search ends when all degrees are at their highest, so their number must not change.
-		if len(l.Degrees) > 0 && len(l.Degrees) != len(c.Series) {
-			return nil, errResponse
-		}
-		lab.candidates[key] = c
+// plan returns the candidate for a layout, with the accuracies that now apply.
+func (lab *laboratory) plan(ctx context.Context, variant int, l layout) (*candidate, error) {
+	key := planKey(variant, l)
+	planned, known := lab.candidates[key]
+	if !known {
+		planned.value, planned.err = lab.planner.plan(ctx, lab.description, variant, l, false)
+		lab.candidates[key] = planned
+	}
+	if planned.err != nil {
+		return nil, planned.err
+	}
+
+	// A search compares the candidates' series and outputs, so their numbers must not change.
+	c, first := planned.value, lab.candidates[planKey(variant, layoutsFor(nil)[0])].value
+	if first != nil && (len(c.Series) != len(first.Series) || len(c.Outputs) != len(first.Outputs)) {
+		return nil, errResponse
 	}
 
 	for i, o := range c.Outputs {
@@ -89,43 +92,62 @@ func (lab *laboratory) plan(ctx context.Context, variant int, l layout) (c *cand
 	return c, nil
 }
 
+// planKey is the same for the lowest degrees as for none.
+func planKey(variant int, l layout) string {
+	if !slices.ContainsFunc(l.Degrees, func(degree int) bool { return degree != degreeMin }) {
+		l.Degrees = nil
+	}
+	return fmt.Sprint(variant, l)
+}
+
 // price returns the trial with the first of some parameter sets that fits a candidate.
-func (lab *laboratory) price(c *candidate, sets []string) (t *trial, err error) {
+func (lab *laboratory) price(c *candidate, sets []string) (*trial, error) {
 	for _, params := range sets {
-		key := trialKey{c, params}
-		if known := lab.trials[key]; known != nil {
-			return known, nil
+		if c.ownLevels() > levelsOf(params) {
+			continue
 		}
 
-		if t, err = c.price(lab.description, params); !tooDeep(err) {
-			lab.trials[key] = t
-			break
+		key := trialKey{c, params}
+		priced, known := lab.trials[key]
+		if !known {
+			priced.value, priced.err = c.price(lab.description, params)
+			lab.trials[key] = priced
+		}
+		if !tooDeep(priced.err) || params == sets[len(sets)-1] {
+			return priced.value, priced.err
 		}
 	}
-	return t, err
+	return nil, fhe.ErrDepth
 }
 
 // find returns a trial that passes for each combination of public arguments. If the author's
-// accuracies cannot be reached, it loosens them until the same search succeeds, and names those in
-// a mistake. So the advice is known to work.
+// accuracies cannot be reached, it names some that can in a mistake.
+//
+// Those of the closest trial can, see [approach]. But one combination can force a larger set on the
+// others, so with several it loosens the accuracies until the same search succeeds.
 func (lab *laboratory) find(ctx context.Context) ([]*trial, error) {
 	for range relaxationsMax {
 		trials, err := lab.searchAll(ctx)
+
 		inaccurate, ok := errors.AsType[*inaccurateError](err)
-		switch {
-		case ok:
-			lab.relax(inaccurate.closest)
-		case err != nil || len(lab.relaxed) == 0:
+		if ok {
+			lab.relax(inaccurate)
+		} else if err != nil || len(lab.relaxed) == 0 {
 			return trials, err
-		default:
-			return nil, lab.advice()
+		}
+
+		if !ok || lab.description.Variants == 1 {
+			break
 		}
 	}
 	return nil, lab.advice()
 }
 
 func (lab *laboratory) searchAll(ctx context.Context) ([]*trial, error) {
-	sets := lab.sets
+	sets, err := lab.setsWithRoom(ctx)
+	if err != nil {
+		return nil, err
+	}
 	trials := make([]*trial, lab.description.Variants)
 
 	// All share one parameter set, so the earlier ones are searched again when one needs a larger set.
@@ -151,82 +173,74 @@ func isLastResort(params string) bool { return params == lastResort }
 func (lab *laboratory) searchVariant(
 	ctx context.Context, variant int, sets []string,
 ) (*trial, error) {
-	usual := &search{laboratory: lab, variant: variant, sets: sets, useless: math.Inf(1)}
+	usualSets := sets
 	if len(sets) > 1 {
-		usual.sets = slices.DeleteFunc(slices.Clone(sets), isLastResort)
+		usualSets = slices.DeleteFunc(slices.Clone(sets), isLastResort)
 	}
 
-	passed, err := usual.run(ctx)
+	passed, err := (&search{laboratory: lab, variant: variant, sets: usualSets}).run(ctx)
 	if passed != nil || err != nil {
 		return passed, err
 	}
-	closest := usual.closest
 
-	if len(usual.sets) < len(sets) {
-		// The advice names the costly set only if that halves the error.
-		last := &search{
-			laboratory: lab, variant: variant, sets: []string{lastResort}, useless: usual.closestRatio() / 2,
-		}
-
-		passed, err = last.run(ctx)
-		if passed != nil || err != nil {
-			return passed, err
-		}
-		if last.closestRatio() < last.useless {
-			closest = last.closest
-		}
+	// This is a new search, since the forecast of the first has depended on the accuracies.
+	s := &search{laboratory: lab, variant: variant, sets: usualSets}
+	closest, err := s.closest(ctx, math.Inf(1))
+	if err != nil {
+		return nil, err
+	}
+	if closest != nil && closest.passes() {
+		return s.settle(ctx, closest)
 	}
 
+	if len(usualSets) < len(sets) {
+		s.sets = []string{lastResort}
+		closest, err = s.resort(ctx, closest)
+	}
+
+	switch {
+	case err != nil:
+		return nil, err
+	case closest == nil:
+		return nil, s.unbounded()
+	case closest.passes():
+		return closest, nil
+	default:
+		return nil, &inaccurateError{closest, s.forecast}
+	}
+}
+
+// settle returns a cheap trial that passes, now that the closest one has taught the forecast. It
+// returns nil if that one fails, and no other passes.
+func (s *search) settle(ctx context.Context, closest *trial) (*trial, error) {
+	passed, err := s.run(ctx)
+	if passed != nil || err != nil || !closest.passes() {
+		return passed, err
+	}
+	return s.lower(ctx, closest)
+}
+
+// resort returns a trial of the costly set that passes. Otherwise it returns the one to advise,
+// which may be the closest of the usual sets, or nil.
+func (s *search) resort(ctx context.Context, usual *trial) (*trial, error) {
+	bar := math.Inf(1)
+	if usual != nil {
+		bar = s.score(usual.totalError) / lastResortGain
+	}
+
+	closest, err := s.closest(ctx, bar)
+	if err != nil || closest == nil && usual == nil {
+		return nil, err
+	}
+
+	reach := nearMiss
 	if closest == nil {
-		return nil, usual.unbounded(ctx)
+		closest, reach = usual, lastResortGain
 	}
-	return nil, &inaccurateError{closest}
-}
-
-// relax accepts the error of a trial's worst output. The search has only worked on that one, so the
-// others may still improve.
-func (lab *laboratory) relax(t *trial) {
-	index, _ := t.excess()
-	o := t.Outputs[index]
-
-	r, known := lab.relaxed[o.Site]
-	if !known {
-		r.asked = o.Accuracy
-	}
-	r.reached, r.cause = roundUp(t.totalError(index)), t.cause(index)
-	lab.relaxed[o.Site] = r
-}
-
-func (lab *laboratory) advice() error {
-	var lines []string
-	for _, site := range slices.Sorted(maps.Keys(lab.relaxed)) {
-		r := lab.relaxed[site]
-		lines = append(lines, fmt.Sprintf("%s: the best accuracy here is %g, not %g; accept that, narrow "+
-			"the ranges of the inputs or with Require, or move work before Encrypt or after Decrypt%s", site,
-			r.reached, r.asked, r.cause))
-	}
-	return &MistakeError{strings.Join(lines, "\n")}
-}
-
-// cause names what adds most to an output's error, if that is a series or a seal's rounding. It
-// also says if the error takes the costly parameter set.
-func (t *trial) cause(index int) string {
-	o := t.Outputs[index]
-	if t.seal != nil && t.encryption[index] > o.fitError(true) {
-		return "; a seal rounds its answers, and more finely if you decrypt fewer numbers or narrow " +
-			"their range with Require"
-	}
-	if isLastResort(t.manifest.Params) {
-		return "; that accuracy takes " + lastResort + ", whose proofs cost several times as much"
-	}
-	if len(o.Errors) < 2 || slices.Max(o.Errors[1:]) < float64(o.Bound)/million {
-		return ""
+	if _, ratio := closest.excess(); ratio > reach {
+		return closest, nil
 	}
 
-	blamed := slices.Index(o.Errors[1:], slices.Max(o.Errors[1:]))
-	text := "; the hardest function to fit is at " + t.Series[blamed].Site
-	if o.Errors[blamed+1] < cornerPart*float64(o.Bound) {
-		return text
-	}
-	return text + "; one with a corner, like Max, keeps three digits unless you move it before Encrypt"
+	passed, err := s.settle(ctx, closest)
+	return cmp.Or(passed, closest), err
 }

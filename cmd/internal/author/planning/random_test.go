@@ -121,9 +121,12 @@ func anyLayout(random *rand.Rand) chooser {
 			return nil, err
 		}
 
-		s := &search{laboratory: lab, sets: lab.sets, useless: math.Inf(1)}
-		_, err = s.cheapestOf(ctx, []*candidate{c}, math.MaxInt64)
-		return s.closest, err
+		s := &search{laboratory: lab, sets: lab.sets}
+		t, err := s.cheapestOf(ctx, []*candidate{c}, math.MaxInt64)
+		if t == nil || math.IsInf(t.totalError(0), 1) {
+			return nil, err
+		}
+		return t, nil
 	}
 }
 

@@ -1,28 +1,26 @@
 package planning
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// setbacksMax is how many raised degrees in a row may fail to come closer, before a search ends.
-const setbacksMax = 3
-
-// layoutsFor returns the layouts that are tried for some degrees. The first is the usual one.
-func layoutsFor(degrees []int) []layout {
-	return []layout{
-		{degrees, 4, false},
-		{degrees, 1, false},
-		{degrees, 64, false},
-		{degrees, 4, true},
-		{degrees, 64, true},
-	}
-}
+const (
+	// setbacksMax is how many degrees may pass with their fit and fail with encryption, before a search
+	// ends.
+	setbacksMax = 3
+	// effortMax is the work of judged Plans at which it ends sooner. Judging takes time in proportion.
+	effortMax = 4e9
+	// encryptionMargin is how much less encryption may add with other degrees or another layout.
+	encryptionMargin = 2
+	// forecastMargin is the excess of a forecast from which on its degrees are not planned.
+	forecastMargin = 2
+)
 
 // A search looks for the cheapest accurate layout of one combination of public arguments.
 //
@@ -35,46 +33,145 @@ type search struct {
 	variant int
 	// sets are the parameter sets that may be used.
 	sets []string
-	// useless is an excess from which on a trial that fails is of no interest.
-	useless float64
 
-	// closest is the judged trial with the least excess, and refusal the last reason why a candidate
-	// could not be compiled.
-	closest *trial
+	forecast forecast
+	// exhausting is the least degree with which the planner has run out of gas, or 0.
+	exhausting int
+	// effort is the work of the Plans that were judged in this run.
+	effort int64
+	// refusal is the last reason why a candidate could not be compiled.
 	refusal error
 }
 
 // run returns a trial that passes, or nil if it finds none.
 func (s *search) run(ctx context.Context) (*trial, error) {
-	var unjudged []*candidate
-	setbacks := 0
+	usual, err := s.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
 
-	for degrees := []int{}; degrees != nil && setbacks < setbacksMax; {
-		usual, err := s.plan(ctx, s.variant, layoutsFor(degrees)[0])
-		if err != nil {
-			return nil, err
-		}
-		degrees = usual.raisedDegrees(s.sealed())
+	none := make([]float64, len(usual.Outputs))
+	if !(usual.excessWith(none) < 1) {
+		usual, err = s.raise(ctx, usual, none)
+	}
 
-		if !(usual.deviationExcess() < 1) {
-			unjudged = append(unjudged, usual)
-			continue
+	s.effort = 0
+	for setbacks := 1; usual != nil; setbacks++ {
+		var t *trial
+		t, err = s.cheapest(ctx, usual, math.MaxInt64)
+		if t != nil && t.passes() {
+			return s.lower(ctx, t)
 		}
-
-		before := s.closest
-		passed, err := s.cheapest(ctx, usual, math.MaxInt64)
-		if err != nil {
-			return nil, err
-		}
-		if passed != nil {
-			return s.lower(ctx, passed)
+		if t == nil || t.hopeless() || setbacks == setbacksMax || s.effort > effortMax {
+			break
 		}
 
-		if setbacks++; s.closest != before {
-			setbacks = 0
+		usual, err = s.raise(ctx, usual, t.expectedEncryption())
+	}
+	return nil, err
+}
+
+// hopeless reports whether encryption alone misses an accuracy by far.
+func (t *trial) hopeless() bool {
+	_, ratio := worstOutput(t.Outputs, func(i int) float64 { return t.encryption[i] })
+	return !(ratio < encryptionMargin)
+}
+
+// expectedEncryption returns the errors of encryption for which higher degrees should leave room.
+// Where no room would suffice, a close fit may still shrink them enough.
+func (t *trial) expectedEncryption() []float64 {
+	expected := make([]float64, len(t.Outputs))
+	for i, o := range t.Outputs {
+		expected[i] = min(t.encryption[i], o.Accuracy-o.Accuracy/8)
+	}
+	return expected
+}
+
+// begin returns the candidate with the lowest degrees, whose mistakes are the author's.
+func (s *search) begin(ctx context.Context) (*candidate, error) {
+	first, err := s.first(ctx, s.variant)
+	if err == nil && s.forecast == nil {
+		s.forecast = forecast{first}
+	}
+	return first, err
+}
+
+// try returns the candidate for a layout, or nil if the planner cannot make it. Larger registers
+// need larger constants, a larger error widens the ranges, and a closer fit takes more gas.
+func (s *search) try(ctx context.Context, l layout) (*candidate, error) {
+	c, err := s.plan(ctx, s.variant, l)
+
+	_, mistake := errors.AsType[*MistakeError](err)
+	if errors.Is(err, runtime.ErrGas) && len(l.Degrees) > 0 {
+		s.exhausting = slices.Max(l.Degrees)
+	} else if err != nil && !mistake {
+		return nil, err
+	}
+
+	if c != nil {
+		s.forecast = append(s.forecast, c)
+	}
+	return c, nil
+}
+
+// allows reports whether some degrees may be planned, and may fit into some levels.
+func (s *search) allows(degrees []int, levels int) bool {
+	exhausting := s.exhausting > 0 && slices.Max(degrees) >= s.exhausting
+	return !exhausting && s.forecast[0].leastLevels(degrees) <= levels
+}
+
+func (s *search) levelsMax() int { return levelsOf(s.sets[len(s.sets)-1]) }
+
+// raise returns the first candidate beyond one that has failed whose fit leaves room for the errors
+// of encryption, or nil. It plans only the degrees at which the forecast passes. Each plan corrects
+// the forecast, so it comes back from a jump that was too far.
+func (s *search) raise(
+	ctx context.Context, failed *candidate, encryption []float64,
+) (*candidate, error) {
+	var enough *candidate
+	for {
+		degrees := s.jump(failed, encryption)
+		if degrees == nil || enough != nil && sum(degrees) >= sum(enough.layout.Degrees) {
+			return enough, nil
+		}
+
+		c, err := s.try(ctx, layoutsFor(degrees)[0])
+		switch {
+		case c == nil:
+			return enough, err
+		case c.excessWith(encryption) < 1:
+			enough = c
+		default:
+			failed = c
 		}
 	}
-	return s.reconsider(ctx, unjudged)
+}
+
+// jump raises a candidate's degrees until their forecast passes, or none can be raised. It returns
+// nil if they end far from the accuracy.
+func (s *search) jump(c *candidate, encryption []float64) (degrees []int) {
+	// No fit has less error than a manifest can state, though other layouts may halve that.
+	_, least := worstOutput(c.Outputs, func(i int) float64 { return c.Outputs[i].leastError() / 2 })
+	if least > 1 {
+		return nil
+	}
+
+	for {
+		raised := c.raisedDegrees(s.sealed())
+		if raised == nil || !s.allows(raised, s.levelsMax()) {
+			break
+		}
+
+		degrees, c = raised, s.forecast.at(raised)
+		if c.excessWith(encryption) < 1 {
+			break
+		}
+	}
+
+	if !(c.excessWith(encryption) < forecastMargin) {
+		return nil
+	}
+	return degrees
 }
 
 // lower returns the cheapest trial that passes with lower degrees than a given one. Series that run
@@ -96,27 +193,30 @@ func (s *search) lower(ctx context.Context, passed *trial) (*trial, error) {
 	}
 
 	// Lower degrees amplify less, so a cheaper scaling may now pass.
-	usual, err := s.plan(ctx, s.variant, layoutsFor(best.layout.Degrees)[0])
-	if err != nil {
-		return nil, err
+	usual, err := s.try(ctx, layoutsFor(best.layout.Degrees)[0])
+	if usual == nil {
+		return best, err
 	}
 
 	other, err := s.cheapest(ctx, usual, best.work)
-	return cmp.Or(other, best), err
+	if other == nil || !other.passes() {
+		return best, err
+	}
+	return other, nil
 }
 
 // descend moves from a trial to one of its next degrees, as long as that passes and saves work.
 func (s *search) descend(ctx context.Context, t *trial, next func([]int) [][]int) (*trial, error) {
 	for _, degrees := range next(t.layout.Degrees) {
-		c, err := s.plan(ctx, s.variant, layout{degrees, t.layout.Gain, t.layout.Boost})
-		if _, mistake := errors.AsType[*MistakeError](err); mistake {
-			continue // A larger error widens the ranges, which may not fit.
+		if !(s.forecast.at(degrees).excessWith(t.encryption) < forecastMargin) {
+			continue
 		}
+
+		c, err := s.try(ctx, layout{degrees, t.layout.Gain, t.layout.Boost})
 		if err != nil {
 			return nil, err
 		}
-
-		if !t.leavesRoomFor(c) {
+		if c == nil || !t.leavesRoomFor(c) {
 			continue
 		}
 
@@ -124,7 +224,7 @@ func (s *search) descend(ctx context.Context, t *trial, next func([]int) [][]int
 		if err != nil {
 			return nil, err
 		}
-		if cheaper != nil {
+		if cheaper != nil && cheaper.passes() {
 			return s.descend(ctx, cheaper, next)
 		}
 	}
@@ -134,70 +234,36 @@ func (s *search) descend(ctx context.Context, t *trial, next func([]int) [][]int
 // leavesRoomFor reports whether a candidate with nearly a trial's degrees may pass. That saves
 // compiling it, since the error of encryption changes little from one degree to the next.
 func (t *trial) leavesRoomFor(c *candidate) bool {
-	if len(c.Outputs) != len(t.Outputs) {
-		return false
-	}
-
 	_, ratio := worstOutput(c.Outputs, func(i int) float64 {
 		return c.Outputs[i].fitError(t.seal != nil) + t.encryption[i] - t.encryption[i]/8
 	})
 	return ratio <= 1
 }
 
-// reconsider judges the degrees whose usual fit alone has missed the accuracy. One of them may be
-// the closest, and with another layout it may even pass.
-func (s *search) reconsider(ctx context.Context, unjudged []*candidate) (*trial, error) {
-	for _, c := range slices.Backward(unjudged) {
-		if s.hopeless(c.deviationExcess()) {
-			continue
-		}
-		if passed, err := s.cheapest(ctx, c, math.MaxInt64); passed != nil || err != nil {
-			return passed, err
-		}
+// priced returns the trial of a candidate, or nil if no parameter set fits it.
+func (s *search) priced(c *candidate) (*trial, error) {
+	t, err := s.price(c, s.sets)
+	if s.refused(err) {
+		return nil, nil //nolint:nilnil // Another candidate may fit.
 	}
-	return nil, nil //nolint:nilnil // The closest trial gives the best accuracy.
+	return t, err
 }
 
-// cheapest returns the cheapest layout with a candidate's degrees that passes with less than some
-// work, or nil.
-func (s *search) cheapest(ctx context.Context, usual *candidate, work int64) (*trial, error) {
-	candidates := []*candidate{usual}
-	for _, l := range layoutsFor(usual.layout.Degrees)[1:] {
-		c, err := s.plan(ctx, s.variant, l)
-		if _, mistake := errors.AsType[*MistakeError](err); mistake {
-			continue // Larger registers need larger constants, which may not fit.
-		}
-		if err != nil {
-			return nil, err
-		}
-		if !slices.ContainsFunc(candidates, c.sameProgram) {
-			candidates = append(candidates, c)
-		}
-	}
-	return s.cheapestOf(ctx, candidates, work)
-}
-
-func (s *search) cheapestOf(
-	ctx context.Context, candidates []*candidate, work int64,
-) (*trial, error) {
-	var trials []*trial
-	for _, c := range candidates {
-		t, err := s.price(c, s.sets)
-		if err != nil && !s.refused(err) {
-			return nil, err
-		}
-		if err == nil && t.work < work {
-			trials = append(trials, t)
-		}
+// judge judges a trial unless that is done, and reports whether the compiler accepts it.
+func (s *search) judge(ctx context.Context, t *trial) (bool, error) {
+	if err := ctx.Err(); err != nil {
+		return false, err
 	}
 
-	slices.SortStableFunc(trials, func(a, b *trial) int { return cmp.Compare(a.work, b.work) })
-	for _, t := range trials {
-		if passes, err := s.judge(ctx, t); passes || err != nil {
-			return t, err
-		}
+	var err error
+	if t.encryption == nil {
+		s.effort += t.work
+		err = t.judge(s.sealed())
 	}
-	return nil, nil //nolint:nilnil // No layout passes, which is no failure yet.
+	if s.refused(err) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // refused notes an error that concerns only one candidate, and reports whether err is such.
@@ -207,58 +273,4 @@ func (s *search) refused(err error) bool {
 	}
 	s.refusal = err
 	return true
-}
-
-func (s *search) judge(ctx context.Context, t *trial) (passes bool, err error) {
-	if err := ctx.Err(); err != nil {
-		return false, err
-	}
-
-	if _, ratio := t.fitExcess(s.sealed()); s.hopeless(ratio) {
-		return false, nil
-	}
-	if t.encryption == nil {
-		err = t.judge(s.sealed())
-	}
-	if s.refused(err) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-
-	if _, ratio := t.excess(); ratio < s.closestRatio() {
-		s.closest = t
-	}
-	return t.passes(), nil
-}
-
-// hopeless reports whether a fit with some excess is not worth compiling, which is slow. Encryption
-// can only add to its error.
-func (s *search) hopeless(fitExcess float64) bool {
-	return fitExcess > 1 && fitExcess >= min(s.closestRatio(), s.useless)
-}
-
-func (s *search) closestRatio() float64 {
-	if s.closest == nil {
-		return math.Inf(1)
-	}
-	_, ratio := s.closest.excess()
-	return ratio
-}
-
-// unbounded returns the mistake of a formula for which no layout has any bound.
-func (s *search) unbounded(ctx context.Context) error {
-	c, err := s.plan(ctx, s.variant, layoutsFor(nil)[0])
-	if err != nil {
-		return err
-	}
-
-	index, _ := c.fitExcess(s.sealed())
-	text := c.Outputs[index].Site + ": the error of this value" + c.where() + " cannot be bounded"
-	if s.refusal != nil && !tooDeep(s.refusal) {
-		return &MistakeError{text + "; keep the ranges of its parts closer to its own: " + s.refusal.Error()}
-	}
-	return &MistakeError{text + ", because too many products and series follow each other on the " +
-		"node; move some before Encrypt or after Decrypt"}
 }

@@ -1,9 +1,7 @@
 package planning
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -72,17 +70,6 @@ func TestLargestSetComesLast(t *testing.T) {
 		if _, err := p.planBrain(t.Context(), Sources{Choices: b.Choices}); err != nil {
 			t.Errorf("its choices give %v", err)
 		}
-	}
-}
-
-func TestAdviceMovesACorner(t *testing.T) {
-	_, err := nativePlanner(func(b *calc.Brain) {
-		b.Answer("y", encrypted(b, "x", 0, 1).Max(0.3).Decrypt(1e-5), "")
-	}).planBrain(t.Context(), Sources{})
-
-	text := fmt.Sprint(err)
-	if !strings.Contains(text, "is 0.00") || !strings.HasSuffix(text, "move it before Encrypt") {
-		t.Errorf("got %v", err)
 	}
 }
 
