@@ -228,8 +228,11 @@ func (s shortfall) fixOfSeries(i int) string {
 	}
 
 	// Near a pole, the digits of a series grow only with the square root of how far its range shrinks.
+	// The lowest degrees gain more digits than later ones, which the last factor allows for.
 	first := max(s.forecast[0].Outputs[s.index].part(i), adviceMargin*left)
 	digits := math.Log(first/left) / math.Log(first/allowed)
+	width *= digits * digits * max(digits, 1.0/adviceMargin)
+
 	return fmt.Sprintf("%s has too wide an argument: narrow it to a width of about %g, by the inputs "+
-		"or with Require;\n    or %s", one.Site, roundUp(width*digits*digits), move)
+		"or with Require;\n    or %s", one.Site, roundUp(width), move)
 }

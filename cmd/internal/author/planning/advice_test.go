@@ -135,11 +135,11 @@ func TestAdviceNarrowsAWideArgument(t *testing.T) {
 			})
 		}
 
-		got := adviceOf(t, within(2000), Sources{})
-		mustName(t, got, "series at main.go:N  from 1 to 2001\n")
+		got := adviceOf(t, within(1000), Sources{})
+		mustName(t, got, "series at main.go:N  from 1 to 1001\n")
 
 		width := numberIn(t, got, "too wide an argument: narrow it to a width of about ")
-		if width < 20 {
+		if width < 5 {
 			t.Errorf("%s: %v is needlessly narrow", name, width)
 		}
 		mustReach(t, 0.001, within(width), Sources{})
@@ -203,12 +203,12 @@ func TestAdviceShortensALongChain(t *testing.T) {
 	}
 
 	got := adviceOf(t, answering(0.001, func(b *calc.Brain) calc.Value {
-		return squared(encrypted(b, "x", 0, 1), 13)
+		return squared(encrypted(b, "x", 0, 1), 18)
 	}), Sources{})
 
 	mustName(t, got, "move the first before Encrypt")
 	mustReach(t, 0.001, answering(0.001, func(b *calc.Brain) calc.Value {
-		return squared(calc.Encrypt(squared(b.Number("x", 0, 1, ""), 10)), 3)
+		return squared(calc.Encrypt(squared(b.Number("x", 0, 1, ""), 15)), 3)
 	}), Sources{})
 }
 
