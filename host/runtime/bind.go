@@ -24,7 +24,7 @@ func bind(ctx context.Context, rt wazero.Runtime, bindings []hostcall.Binding) e
 			order = append(order, b.Module)
 		}
 		builders[b.Module] = builder.NewFunctionBuilder().
-			WithGoModuleFunction(hostFunction(b.Call), valueTypes(b), resultTypes(b)).
+			WithGoModuleFunction(withEnvironment(b, hostFunction(b.Call)), valueTypes(b), resultTypes(b)).
 			Export(b.Name)
 	}
 	builders[meter.ImportModule] = rt.NewHostModuleBuilder(meter.ImportModule).

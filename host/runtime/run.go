@@ -1,7 +1,6 @@
 package runtime
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,9 +138,10 @@ func (m *Module) run(ctx context.Context, run *hostcall.Run, export string) erro
 		return err
 	}
 	defer r.cache.release(e)
-	ctx, stop := context.WithTimeout(ctx, cmp.Or(m.timeout, r.config.RunTimeout))
+	timeout, gas := m.limits(run.Phase())
+	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
-	c := &call{run: run, gauge: gauge{look: r.look(ctx), allowance: r.config.gasMax(run.Phase())}}
+	c := &call{run: run, gauge: gauge{look: r.look(ctx), allowance: gas}, planner: m.plannerGas > 0}
 	report := Report{Module: m.admitted.Digest, Phase: run.Phase()}
 	trap := m.call(context.WithValue(ctx, callKey{}, c), e, c, export, &report)
 	report.HostCalls, report.Recorded = c.run.Calls(), c.run.Recorded()
@@ -267,6 +267,8 @@ type call struct {
 	deep bool
 	// done describes the instance's _initialize.
 	done hostcall.Initialized
+	// planner is set for [Module.RunPlanner].
+	planner bool
 }
 
 // resume begins the run in an instance whose _initialize has used that much gas.

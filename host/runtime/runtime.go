@@ -158,8 +158,8 @@ type Module struct {
 	// series is nil outside of [Module.Series].
 	series  *series
 	request *hostcall.Request
-	// timeout replaces [Config.RunTimeout], unless it is 0.
-	timeout time.Duration
+	// plannerGas is 0 outside of [Module.RunPlanner].
+	plannerGas int64
 }
 
 // Load checks a module file, compiles it or takes it from a cache, and returns it. The

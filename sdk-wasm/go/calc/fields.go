@@ -17,7 +17,7 @@ func (b *Brain) Number(name string, low, high float64, unit string) Value {
 	})
 }
 
-// Array declares a field with length numbers, each from low to high. The length is at most 4,096.
+// Array declares a field with length numbers, each from low to high. The length is at most 16,384.
 func (b *Brain) Array(name string, length int, low, high float64, unit string) Value {
 	if length < 1 || length > lengthMax {
 		formula.Fail("the length is " + strconv.Itoa(length) + "; an array has 1 to " +
@@ -146,7 +146,7 @@ func (b *Brain) declare(field *formula.Field) {
 func enumField(name string, values []string) *formula.Field {
 	if len(values) == 0 || len(values) > categoriesMax {
 		formula.Fail("the field has " + strconv.Itoa(len(values)) + " values; list 1 to " +
-			strconv.Itoa(categoriesMax))
+			strconv.Itoa(categoriesMax) + ", or select a row of a table with a whole number")
 	}
 	for i, value := range values {
 		if slices.Contains(values[:i], value) {

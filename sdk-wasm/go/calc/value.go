@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 )
 
-// A Value is a vector of 1 to 4,096 numbers. Operations return a new Value, and never change one.
+// A Value is a vector of 1 to 16,384 numbers. Operations return a new Value, and never change one.
 type Value struct {
 	// This field keeps == from compiling, which would compare the operations and not the numbers.
 	_    [0]func()
@@ -172,6 +172,7 @@ func (v Value) derive(n *formula.Node) Value {
 // combine adds a node with these operands, in the place where all of them are known.
 func combine(n *formula.Node, operands ...Value) Value {
 	f := operands[0].use().Formula
+	n.Operands = make([]*formula.Node, 0, len(operands))
 	for _, operand := range operands {
 		if operand.use().Formula != f {
 			formula.Fail("this Value is from an earlier run of the function; keep none in a global variable")

@@ -26,6 +26,11 @@ const (
 	responseParts = 8
 	// requestBytesMax leaves room for tables that grow when the planner writes them in its own form.
 	requestBytesMax = 2 * TablesBytesMax
+	requestField    = "planning"
+	// A planner has plannerGas, which ends an endless loop within seconds, and more for each byte of
+	// its tables.
+	plannerGas = 2 * abi.GasEncodeMax
+	gasPerByte = 1 << 14
 	// tablePrefix begins the name of an entry that has the text of a table.
 	tablePrefix = "table:"
 )
@@ -86,7 +91,7 @@ func plannerManifest() *abi.Manifest {
 	m := &abi.Manifest{
 		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: "planner", Version: "1",
 		Task: abi.TaskRegress, Params: "ckks-13", IntendedUse: "Plans a Brain.",
-		Request: []abi.Field{{Name: "planning", Type: abi.FieldText, MaxBytes: abi.RequestBytesMax}},
+		Request: []abi.Field{{Name: requestField, Type: abi.FieldText, MaxBytes: abi.RequestBytesMax}},
 		Outputs: []abi.Output{{Name: "unused", Length: 1, Bound: 1}},
 		Answer:  abi.Answer{Numbers: []string{"unused"}},
 	}
@@ -124,7 +129,10 @@ func loadPlanner(ctx context.Context, sandbox *runtime.Runtime, code []byte) (pl
 	if err != nil {
 		return nil, err
 	}
-	return module.RunPlanner, nil
+	return func(ctx context.Context, request *hostcall.Request) (map[string][]float64, error) {
+		text, _ := request.Text(requestField)
+		return module.RunPlanner(ctx, request, plannerGas+gasPerByte*int64(len(text)))
+	}, nil
 }
 
 // ask returns the planner's response. It returns it also with a [MistakeError].

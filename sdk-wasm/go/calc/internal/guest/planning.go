@@ -16,7 +16,7 @@ const (
 	// chunkNumbers is how many numbers are put at once. It divides the length of an input.
 	chunkNumbers = 1 << 12
 	// repeatedNodesMax bounds the nodes of all runs that only check whether the function is stable.
-	repeatedNodesMax = 1 << 18
+	repeatedNodesMax = 1 << 17
 	// repeatsMax is how often the function is run again to see whether it is stable. Go starts a small
 	// map at a random one of eight places, so many runs can have the same order.
 	repeatsMax = 32
@@ -155,7 +155,7 @@ func (p *planner) plan() string {
 		values = append(values, valueOf(field))
 	}
 
-	var constants []byte
+	constants := make([]byte, 0, 8*len(result.Constants))
 	for _, constant := range result.Constants {
 		constants = lower.AppendWord(constants, uint64(constant))
 	}
