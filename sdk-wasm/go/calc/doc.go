@@ -38,6 +38,9 @@
 // []int or a []float64, and one of length 1 is repeated as needed. For a number on the left, as in
 // 1 - x, write b.Constant(1).Sub(x).
 //
+// A linear value has its exact range, so a filter can be written as a loop, in any of its forms.
+// [Value.Normalize] gives a vector the length 1, which bounds its inner products, as for a cosine.
+//
 // # Where the code runs
 //
 // Operations before [Encrypt] and after [Value.Decrypt] run on the client, in 64-bit floats, and
