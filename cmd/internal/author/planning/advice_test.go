@@ -3,6 +3,7 @@ package planning
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"regexp"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/formulatest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc"
 )
@@ -265,6 +267,36 @@ func TestNamedAccuraciesOfSeveralSeriesBuild(t *testing.T) {
 			}
 			mustReach(t, reached, formula(reached), Sources{})
 		})
+	}
+}
+
+func TestNamedAccuraciesOfRandomFormulasBuild(t *testing.T) {
+	var advised int
+	for seed := range slowtest.Or(2, 200) {
+		f := formulatest.New(rand.New(rand.NewPCG(uint64(seed), 5)))
+		search := func(accuracy float64) error {
+			f.Accuracy = accuracy
+			p := nativePlanner(f.Define)
+
+			lab := newLaboratory(p, sure(p.describe(t.Context(), nil)))
+			lab.sets = []string{"insecure-10-4", "insecure-10-8", "insecure-10-18"}
+			_, err := lab.find(t.Context())
+			return err
+		}
+
+		advice := fmt.Sprint(search(1e-12))
+		if !strings.Contains(advice, "the best accuracy") {
+			continue
+		}
+
+		advised++
+		if err := search(numberIn(t, advice, "Decrypt(")); err != nil {
+			t.Errorf("seed %d: following\n%s\ngives\n%v", seed, advice, err)
+		}
+	}
+
+	if advised < slowtest.Or(1, 100) {
+		t.Errorf("only %d formulas got advice", advised)
 	}
 }
 

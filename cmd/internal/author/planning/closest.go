@@ -95,7 +95,7 @@ func (a *approach) climb(ctx context.Context, lowest layout) error {
 
 		l := lowest
 		l.Degrees = open[len(open)-1]
-		if a.overshot(l.Degrees) {
+		if a.overshot() {
 			l.Degrees = open[len(open)/2]
 		}
 
@@ -157,12 +157,12 @@ func (a *approach) measure(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// overshot reports whether encryption has outweighed the fit above some degrees.
-func (a *approach) overshot(degrees []int) bool {
+// overshot reports whether encryption has outweighed the fit on a rung beyond the lowest.
+func (a *approach) overshot() bool {
 	return slices.ContainsFunc(a.judged, func(t *trial) bool {
 		fit := a.score(func(i int) float64 { return t.Outputs[i].fitError(a.sealed()) })
 		noise := a.score(func(i int) float64 { return t.encryption[i] })
-		return slices.Max(t.layout.Degrees) >= slices.Max(degrees) && noise > fit
+		return t != a.judged[0] && noise > fit
 	})
 }
 

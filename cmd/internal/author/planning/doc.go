@@ -4,7 +4,8 @@
 // The module itself fits the series and bounds their errors, in the sandbox (planner.go). This
 // package tells it which degrees and scales to try (search.go), and asks the compiler what each
 // candidate costs and how much encryption adds to its error (judge.go). It keeps the cheapest that
-// is accurate enough, and records that choice beside the sources (choices.go). The errors also
+// is accurate enough, and records that choice beside the sources (choices.go). If there is none, it
+// looks for the most accurate (closest.go), and names what to change (advice.go). The errors also
 // decide which whole numbers the module rounds (whole.go). The module states the limits within
 // which clients keep a table (limits.go), and these decide how many rows share a task (tables.go).
 //

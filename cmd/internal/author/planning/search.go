@@ -20,6 +20,9 @@ const (
 	encryptionMargin = 2
 	// forecastMargin is the excess of a forecast from which on its degrees are not planned.
 	forecastMargin = 2
+	// loweringMargin is the same for lower degrees. Their samples are from the first candidates, in
+	// which later series amplify an error more.
+	loweringMargin = 16
 )
 
 // A search looks for the cheapest accurate layout of one combination of public arguments.
@@ -208,7 +211,7 @@ func (s *search) lower(ctx context.Context, passed *trial) (*trial, error) {
 // descend moves from a trial to one of its next degrees, as long as that passes and saves work.
 func (s *search) descend(ctx context.Context, t *trial, next func([]int) [][]int) (*trial, error) {
 	for _, degrees := range next(t.layout.Degrees) {
-		if !(s.forecast.at(degrees).excessWith(t.encryption) < forecastMargin) {
+		if !(s.forecast.at(degrees).excessWith(t.encryption) < loweringMargin) {
 			continue
 		}
 
