@@ -198,8 +198,8 @@ func (s shortfall) fixes() []string {
 }
 
 func fixOfDigits(excess float64) string {
-	return fmt.Sprintf("a proof keeps at most six digits of a range; narrow the inputs until the range "+
-		"of this value is about %g times smaller", roundUp(adviceMargin*excess))
+	return fmt.Sprintf("a proof keeps at most six digits of a range; narrow the inputs until the "+
+		"range of this value is about %g times smaller", roundUp(adviceMargin*excess))
 }
 
 // fixOfSeries returns the change for a series that no degree makes accurate enough, if it is such.

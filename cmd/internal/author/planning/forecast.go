@@ -8,9 +8,9 @@ import (
 // rootSteps is the number of binary digits of an exponent that [power] uses.
 const rootSteps = 10
 
-// A forecast predicts the errors of degrees that are not planned yet, since planning is slow. It has
-// the candidates of one combination of public arguments so far, in any layout. The error of each
-// series depends little on the degrees of the others.
+// A forecast predicts the errors of degrees that are not planned yet, since planning is slow. It
+// has the candidates of one combination of public arguments so far, in any layout. The error of
+// each series depends little on the degrees of the others.
 type forecast []*candidate
 
 // at returns the first candidate with the errors that it would have at some degrees. Only its
@@ -103,8 +103,8 @@ func (f forecast) sampleFrom(output, series, limit int) (found sample) {
 	return found
 }
 
-// power is nearly [math.Pow] for an exponent from 0 on. Unlike that, it has the same result on every
-// machine.
+// power is nearly [math.Pow] for an exponent from 0 on. Unlike that, it has the same result on
+// every machine.
 func power(base, exponent float64) float64 {
 	result := 1.0
 	for range rootSteps {

@@ -47,7 +47,7 @@ func (s *search) cheapest(ctx context.Context, usual *candidate, work int64) (*t
 	return s.cheapestAmong(ctx, all, work)
 }
 
-// rulesOutOthers reports whether the trial with the most precise layout fails so that all others do.
+// rulesOutOthers reports whether the trial with the most precise layout fails so that all do.
 // That holds only where it has shown itself more precise than a cheap one: a larger ring adds more
 // noise, and so do large registers in some Programs.
 func (t *trial) rulesOutOthers(cheap *trial) bool {

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// setbacksMax is how many degrees may pass with their fit and fail with encryption, before a search
-	// ends.
+	// setbacksMax is how many degrees may pass with their fit and fail with encryption, before a
+	// search ends.
 	setbacksMax = 3
 	// effortMax is the work of judged Plans at which it ends sooner. Judging takes time in proportion.
 	effortMax = 4e9
