@@ -203,6 +203,9 @@ func buildFrom(
 	if err == nil && o.planned != nil && manifest.IsSealed() {
 		err = o.planned.CheckSeal(file)
 	}
+	if err == nil && o.planned != nil {
+		err = checkClientLimits(ctx, o.sandbox, file, texts)
+	}
 	if err == nil {
 		file, garbling, err = offerGarbling(file, first, read, allowed)
 	}

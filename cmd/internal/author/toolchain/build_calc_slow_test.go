@@ -3,8 +3,12 @@
 package toolchain_test
 
 import (
+	"fmt"
+	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
@@ -45,6 +49,40 @@ func TestCalcPlanningStaysInTheSandbox(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(dir, planning.ChoicesFile)); err == nil {
 			t.Errorf("the failed build with %q has stored choices", statement)
 		}
+	}
+}
+
+func TestCalcFunctionMustFitAClient(t *testing.T) {
+	const anchor = "\tweights := "
+	dir := newCalc(t, "")
+	rewrite(t, dir, "main.go", anchor, "\tfor i := 0; i < spins; i++ {\n\t}\n"+anchor)
+
+	// Only a client has no environment.
+	write(t, filepath.Join(dir, "spins.go"), `package main
+
+import "syscall"
+
+var spins = 1 << 40 >> (40 * len(syscall.Environ()))
+`)
+	wantText(t, buildError(t, dir), "too large for a client")
+}
+
+func TestCalcGalleryOfAThousandFaces(t *testing.T) {
+	main := strings.NewReplacer(`"x", 32`, `"x", 512`, "x.Sub(row).Square().Sum()", "x.Dot(row)")
+	dir := newCalc(t, main.Replace(exampleFile("matcher/main.go")))
+
+	random := rand.New(rand.NewPCG(1, 2))
+	text := []byte("name" + strings.Repeat(",e", 512))
+	for face := range 1000 {
+		text = fmt.Append(text, "\np", face)
+		for range 512 {
+			text = fmt.Appendf(text, ",%.5f", random.NormFloat64()/math.Sqrt(512))
+		}
+	}
+	write(t, filepath.Join(dir, "prototypes.csv"), string(text))
+
+	if built := build(t, dir); built.ModuleBytes > len(text) {
+		t.Errorf("the module has %d bytes, so it has the table's numbers", built.ModuleBytes)
 	}
 }
 

@@ -56,6 +56,9 @@ func cutString(text string) (content, rest string, ok bool) {
 }
 
 // Entry returns the text of one entry.
-func Entry(name, content string) string {
-	return strconv.Itoa(len(name)) + ":" + name + strconv.Itoa(len(content)) + ":" + content
+func Entry(name, content string) string { return entryHead(name, len(content)) + content }
+
+// entryHead returns what comes before a content of that many bytes.
+func entryHead(name string, bytes int) string {
+	return strconv.Itoa(len(name)) + ":" + name + strconv.Itoa(bytes) + ":"
 }

@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -155,14 +156,17 @@ func (p *planner) plan() string {
 		values = append(values, valueOf(field))
 	}
 
-	constants := make([]byte, 0, 8*len(result.Constants))
-	for _, constant := range result.Constants {
-		constants = lower.AppendWord(constants, uint64(constant))
-	}
-
-	return Entry("report", describePlan(f, values, result)) +
+	// The constants can be megabytes, so they are written in place.
+	bytes := 8 * len(result.Constants)
+	response := []byte(Entry("report", describePlan(f, values, result)) +
 		Entry("stored", Entry(planEntry(values), string(result.Plan.Bytes()))) +
-		Entry("constants", string(constants))
+		entryHead("constants", bytes))
+
+	response = slices.Grow(response, bytes)
+	for _, constant := range result.Constants {
+		response = lower.AppendWord(response, uint64(constant))
+	}
+	return string(response)
 }
 
 func (p *planner) number(name string) int { return atoi(p.request[name]) }
