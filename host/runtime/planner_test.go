@@ -20,7 +20,9 @@ func environmentLogger(t *testing.T) []byte {
 	const drop = 0x1a
 	m := w.Brain(nil, nil, nil)
 	pair := w.I32 + w.I32
-	get := m.Import(w.Import{Module: admit.WASIModule, Name: "environ_get", Params: pair, Results: w.I32})
+	get := m.Import(w.Import{
+		Module: admit.WASIModule, Name: "environ_get", Params: pair, Results: w.I32,
+	})
 	log := m.Import(w.Import{Module: abi.ImportModule, Name: "log", Params: pair, Results: w.I32})
 	m.Functions[1].Body = w.Cat(
 		w.I32Const(0), w.I32Const(8), w.Call(get), []byte{drop},
@@ -46,7 +48,8 @@ func TestOnlyAPlannerHasAnEnvironmentAndItsOwnGas(t *testing.T) {
 		t.Errorf("the planner writes %v and logs %q: %v", written, log, err)
 	}
 
-	if _, err := m.RunPlanner(t.Context(), new(hostcall.Request), 5000); !errors.Is(err, runtime.ErrGas) {
+	_, err = m.RunPlanner(t.Context(), new(hostcall.Request), 5000)
+	if !errors.Is(err, runtime.ErrGas) {
 		t.Errorf("with little gas, the planner gives %v", err)
 	}
 

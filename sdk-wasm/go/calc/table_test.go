@@ -247,7 +247,8 @@ func TestModuleHasOnlyTheNumbersThatClientsNeed(t *testing.T) {
 
 func TestFingerprintTellsRowsAndColumnsApart(t *testing.T) {
 	seen := make(map[uint32]bool)
-	for _, cell := range [][3]string{{"t", "a", "x"}, {"t", "b", "x"}, {"t", "a", "y"}, {"u", "a", "x"}} {
+	cells := [][3]string{{"t", "a", "x"}, {"t", "b", "x"}, {"t", "a", "y"}, {"u", "a", "x"}}
+	for _, cell := range cells {
 		f, err := traceWith("name,x,y\na,1,2\nb,3,4", func(b *Brain) {
 			weight := b.Table(cell[0]).Column(cell[2]).Row(cell[1])
 			b.Answer("y", Encrypt(b.Number("x", 0, 1, "")).Mul(weight).Decrypt(1), "")
@@ -256,5 +257,31 @@ func TestFingerprintTellsRowsAndColumnsApart(t *testing.T) {
 			t.Fatalf("%v has the fingerprint of another cell: %v", cell, err)
 		}
 		seen[f.Fingerprint()] = true
+	}
+}
+
+func TestScoreOverTenThousandVariants(t *testing.T) {
+	const variants = 10_000
+	random := rand.New(rand.NewPCG(5, 6))
+
+	text := []byte("variant,chromosome,allele,beta")
+	dosages := make([]float64, variants)
+	var want float64
+	for i := range dosages {
+		beta := random.NormFloat64() / 50
+		text = fmt.Appendf(text, "\nrs%d,%c,%c,%v", i, "12X"[i%3], "ACGT"[i%4], beta)
+		dosages[i] = float64(random.IntN(3))
+		want += beta * dosages[i]
+	}
+
+	p, _ := buildWith(t, string(text), func(b *Brain) {
+		weights := Join(b.Table("t").Column("beta").Rows()...)
+		b.Answer("score", Encrypt(b.Array("dosages", variants, 0, 2, "")).Dot(weights).Decrypt(0.01), "")
+	})
+
+	answer, errs, err := p.ask(t, Request{"dosages": dosages}, 0)
+	got, stated := answer.Numbers["score"], errs.Numbers["score"]
+	if err != nil || math.Abs(got-want) > stated || stated > 1e-4 {
+		t.Errorf("got %v ± %v, want %v: %v", got, stated, want, err)
 	}
 }

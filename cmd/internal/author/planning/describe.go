@@ -33,6 +33,8 @@ type tableReport struct {
 	Numbers int     `json:"numbers"`
 	// LeftOut names the columns of text, if the function takes whole rows.
 	LeftOut []string `json:"left_out"`
+	// Total is the name of the last row, if that looks like a sum.
+	Total string `json:"total"`
 }
 
 // describe runs the function until it has all the tables that it asks for.
@@ -110,7 +112,7 @@ func parseDescription(response, tables entries) (*description, error) {
 	return d, err
 }
 
-// tableNotes names the columns that the rows of each table leave out.
+// tableNotes says where a table may have been read otherwise than its author expects.
 func (d *description) tableNotes() []string {
 	var notes []string
 	for _, t := range d.Tables {
@@ -118,6 +120,10 @@ func (d *description) tableNotes() []string {
 			text := fmt.Sprintf("the rows of %s leave out the columns without numbers: %s", t.File,
 				strings.Join(t.LeftOut, ", "))
 			notes = append(notes, abi.Printable(text, abi.LabelBytesMax))
+		}
+		if t.Total != "" {
+			notes = append(notes, fmt.Sprintf("the row %.64q of %.256q counts like any other; remove it if "+
+				"it is their sum", t.Total, t.File))
 		}
 	}
 	return notes

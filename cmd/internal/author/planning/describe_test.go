@@ -66,6 +66,13 @@ func TestSavedFormsOfATableGiveTheSameBrain(t *testing.T) {
 	}
 }
 
+func TestRowOfTotalsGetsANote(t *testing.T) {
+	d, err := gallery(1).describe(t.Context(), withTable("name,x\na,1\nb,2\nTOTAL,3").ReadTable)
+	if err != nil || !strings.Contains(fmt.Sprint(d.tableNotes()), `"TOTAL"`) {
+		t.Errorf("got %+v, %v", d, err)
+	}
+}
+
 func TestTablesAreTooLargeTogether(t *testing.T) {
 	p := nativePlanner(func(b *calc.Brain) { b.Table("t.csv"); b.Table("u.csv") })
 	_, err := p.describe(t.Context(), func(file string) ([]byte, error) {

@@ -68,7 +68,12 @@ var spins = 1 << 40 >> (40 * len(syscall.Environ()))
 }
 
 func TestCalcGalleryOfAThousandFaces(t *testing.T) {
-	main := strings.NewReplacer(`"x", 32`, `"x", 512`, "x.Sub(row).Square().Sum()", "x.Dot(row)")
+	main := strings.NewReplacer(
+		`"x", 32`, `"x", 512`,
+		"x.Sub(prototype)", "x.Mul(prototype)",
+		"difference.Square()", "difference",
+		"decrypted.Sqrt()", "decrypted",
+	)
 	dir := newCalc(t, main.Replace(exampleFile("matcher/main.go")))
 
 	random := rand.New(rand.NewPCG(1, 2))

@@ -14,5 +14,6 @@ func describeTable(t *formula.Table) string {
 		"max", float(t.Limits.High),
 		"numbers", strconv.Itoa(len(t.Content.Numbers)),
 		"left_out", array(t.LeftOut, quote),
+		"total", quote(t.Content.Total()),
 	)
 }

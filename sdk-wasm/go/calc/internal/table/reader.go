@@ -115,6 +115,11 @@ func checkSeparator(text string) error {
 
 // countWithinCells counts a separator where it is neither quoted nor the padding beside a comma.
 func countWithinCells(line, separator string) int {
+	// A line with more commas is refused anyway, and would take long.
+	if !strings.Contains(line, separator) || strings.Count(line, ",") > cellsMax {
+		return 0
+	}
+
 	count, quoted := 0, false
 	for cell := range strings.SplitSeq(line, ",") {
 		for part := range strings.SplitSeq(strings.TrimSpace(cell), `"`) {

@@ -214,6 +214,17 @@ func (p *parser) announcesNames() bool {
 	return p.corner == "" || strings.EqualFold(p.corner, "name")
 }
 
+// Total returns the name of the last row if that looks like a spreadsheet's sum, and otherwise "".
+func (t *Table) Total() string {
+	last := t.Names[len(t.Names)-1]
+	for _, name := range []string{"total", "totals", "grand total", "sum"} {
+		if strings.EqualFold(last, name) {
+			return last
+		}
+	}
+	return ""
+}
+
 // Number returns the finite number of a cell, if it has one.
 func Number(cell string) (float64, bool) {
 	// Text is turned away first, because each error of ParseFloat is allocated.

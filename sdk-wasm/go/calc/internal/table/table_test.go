@@ -66,7 +66,8 @@ func TestReadFile(t *testing.T) {
 	}
 
 	for file, want := range map[string]string{
-		"large.csv": "16 MiB", ".": "not a regular file", "../t.csv": "inside", "none.csv": "put the table",
+		"large.csv": "16 MiB", ".": "not a regular file",
+		"../t.csv": "inside", "none.csv": "put the table",
 	} {
 		if _, err := ReadFile(file); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", file, err, want)

@@ -39,7 +39,8 @@ func ParseOutline(text string) *Table {
 	r := &reader{rest: text}
 	r.next()
 
-	t := &Table{Columns: slices.Clone(r.cells[1:]), Names: make([]string, 0, strings.Count(text, "\n"))}
+	t := &Table{Columns: slices.Clone(r.cells[1:])}
+	t.Names = make([]string, 0, strings.Count(text, "\n"))
 	for r.next() {
 		t.Names = append(t.Names, r.cells[0])
 	}
