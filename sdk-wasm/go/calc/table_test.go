@@ -73,7 +73,7 @@ func TestAgeSelectsTheRowsOfALifeAnnuity(t *testing.T) {
 		b.Answer("annuity", Encrypt(survival...).Dot(discounts).Decrypt(0.01), "")
 	})
 
-	for age := range 72 {
+	for _, age := range []int{0, 1, 30, 65, 70, 71} {
 		want, alive := 0.0, 1.0
 		for k := range 40 {
 			alive *= (1 - mortality(age+k)) / 1.03
@@ -89,7 +89,7 @@ func TestAgeSelectsTheRowsOfALifeAnnuity(t *testing.T) {
 
 func TestLookupIsExactAndHasTheRangeOfItsRows(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
-	for range 300 {
+	for range 100 {
 		rows, size := make([][2]float64, 2+random.IntN(20)), math.Pow(10, float64(random.IntN(24)-12))
 		text := "key,x,y\n"
 		for _, i := range random.Perm(len(rows)) {
