@@ -98,6 +98,26 @@ func TestAnnuityIsAccurateHoweverItIsWritten(t *testing.T) {
 	}
 }
 
+func TestTotalSharesTheSurfaceOfThePayment(t *testing.T) {
+	p, err := calc.Plan(func(b *calc.Brain) {
+		r := calc.Encrypt(b.Number("x", 0.5, 10, "")).Div(1200)
+		n := calc.Encrypt(b.Number("y", 5, 35, "")).Mul(12)
+		payment := r.Div(discount(r, n))
+		b.Answer("payment", payment.Decrypt(1), "")
+		b.Answer("total", payment.Mul(n).Decrypt(1), "")
+	}, guest.Entries{"degrees": "7 15"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	answer, errs, err := p.Ask(t, calc.Request{"x": 0.5, "y": 5.0}, 0)
+	off := math.Abs(answer.Numbers["total"] - annuity(nil).plain(0.5, 5, 60))
+	stated := errs.Numbers["total"]
+	if err != nil || len(p.Series) != 2 || !(off <= stated && stated < 1e-4) {
+		t.Errorf("%d series give %v ± %v: %v", len(p.Series), answer, errs, err)
+	}
+}
+
 func TestCallOptionHasSixDigits(t *testing.T) {
 	const strike, rate, volatility = 100, 0.03, 0.3
 	cdf := func(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }

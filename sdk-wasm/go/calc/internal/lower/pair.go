@@ -79,9 +79,23 @@ func (l *lowering) pairOf(n *formula.Node) *pair {
 	if !slices.Contains(own, deepest) || slices.ContainsFunc(n.Operands, hasAll) {
 		return nil
 	}
+	if n.Op == formula.Mul && slices.ContainsFunc(n.Operands, l.isSharedProduct) {
+		return nil
+	}
 
 	p.function = l.productOf(own, p)
 	return p
+}
+
+// isSharedProduct reports whether several nodes use a product after two series in a row. A total of
+// payments then shares the payment's surface, since the planner may have room for only one.
+func (l *lowering) isSharedProduct(n *formula.Node) bool {
+	if n.Op != formula.Mul || l.depths[n.ID] < 2 {
+		return false
+	}
+
+	users := n.Formula.Select(func(m *formula.Node) bool { return slices.Contains(m.Operands, n) })
+	return len(users) > 1
 }
 
 // isJunction reports whether a node is computed from encrypted values and single constants alone,
