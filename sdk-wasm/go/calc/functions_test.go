@@ -110,7 +110,7 @@ func TestVectorsWithoutADirectionAreRefused(t *testing.T) {
 	}
 
 	zeros := calc.Request{"embedding": []float64{0, 0}}
-	if _, _, err := p.Ask(t, zeros, 0); !strings.Contains(fmt.Sprint(err), "from embedding") {
+	if _, _, err := p.Ask(t, zeros, 0); !strings.Contains(fmt.Sprint(err), "only zeros") {
 		t.Errorf("a client answers %v", err)
 	}
 	_, err = calc.ExactWith(define, table, zeros)

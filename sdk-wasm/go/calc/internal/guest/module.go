@@ -69,7 +69,7 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 		return err
 	}
 
-	limits := f.Select(func(n *formula.Node) bool { return n.Op == formula.Require && !n.Secret })
+	limits := f.Select((*formula.Node).Refuses)
 	vectors := slices.Concat(plan.Inputs, plan.Unsent)
 	roots := slices.Clone(limits)
 	for _, input := range vectors {
