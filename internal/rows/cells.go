@@ -132,6 +132,12 @@ func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, e
 	if !r.answersNumbers() || c.Exact || optional && strings.TrimSpace(c.Text) == "" {
 		return c.Text, nil
 	}
+
+	// Only the caller knows with which part of the answer it compares an array.
+	if column == r.label && len(r.manifest.Answer.Lengths) > 0 && strings.HasPrefix(c.Text, "[") {
+		return c.Text, nil
+	}
+
 	n, err := r.numberOf(c)
 	if err != nil {
 		return "", inCell(c, what, err)

@@ -41,8 +41,8 @@ func checkElements(numbers []formula.Number) {
 	}
 
 	if total > elementsMax {
-		formula.Fail("the vectors of the answer have " + strconv.Itoa(total) + " elements, and may have " +
-			strconv.Itoa(elementsMax) + " in all; answer a Slice")
+		formula.Fail("the vectors of the answer have " + strconv.Itoa(total) + " elements, and may " +
+			"have " + strconv.Itoa(elementsMax) + " in all; answer a Slice")
 	}
 }
 

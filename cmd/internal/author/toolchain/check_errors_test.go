@@ -45,3 +45,20 @@ func TestCheckStatesOwnError(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckComparesEachElementOfAVector(t *testing.T) {
+	dir, m := t.TempDir(), statedtest.Manifest("share", abi.ErrorsBounded)
+	m.Params, m.Task, m.Answer.Labels = "ckks-13", abi.TaskRegress, nil
+	m.Answer.Lengths = map[string]int{"share": 2}
+
+	module, rows := filepath.Join(dir, "share.wasm"), filepath.Join(dir, "rows.csv")
+	write(t, module, string(statedtest.Module(t, m, 0)))
+	write(t, rows, `share,label
+0.41,"[0.41, 0.41]"
+0.41,"[0.41, 0.51]"
+0.41,[0.41]
+`)
+
+	r := check(t, toolchain.CheckOptions{Module: module, Data: rows})
+	wantText(t, r.Text(), "1 of 3 rows pass", "share[1] is 0.41", "has 2 elements, expected 1")
+}

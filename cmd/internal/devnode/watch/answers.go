@@ -45,7 +45,9 @@ func vectorText(values []float64) string {
 	if len(values) <= display.ElementsShownMax {
 		return text
 	}
-	return fmt.Sprintf("%s (checksum %08x)", text, crc32.ChecksumIEEE(fmt.Appendf(nil, "%.9g", values)))
+
+	checksum := crc32.ChecksumIEEE(fmt.Appendf(nil, "%.9g", values))
+	return fmt.Sprintf("%s (checksum %08x)", text, checksum)
 }
 
 // compare returns the number of new answers whose request is also among the old ones, and those

@@ -288,7 +288,9 @@ func (m *model) clientOnly(parts *about.ClientOnly) *scorev1.ClientOnly {
 	if parts == nil {
 		return nil
 	}
-	return &scorev1.ClientOnly{Scores: hostcall.FlatNames(parts.Numbers, m.Lengths), Label: parts.Label}
+
+	scores := hostcall.FlatNames(parts.Numbers, m.Lengths)
+	return &scorev1.ClientOnly{Scores: scores, Label: parts.Label}
 }
 
 // result converts the answer to a row.

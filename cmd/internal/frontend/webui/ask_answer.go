@@ -56,7 +56,9 @@ type numberView struct {
 // List returns all elements with all their digits, as a JSON array.
 func (n numberView) List() string { return jsonArray(n.Elements) }
 
-func jsonArray[T any](values []T) string { return strings.ReplaceAll(fmt.Sprint(values), " ", ", ") }
+func jsonArray[T any](values []T) string {
+	return strings.ReplaceAll(fmt.Sprint(values), " ", ", ")
+}
 
 type readableView struct{ Label, Value string }
 

@@ -2,7 +2,7 @@ package formula
 
 import "slices"
 
-// An Uncovered is a number or a vector of the answer with some elements that the node cannot change.
+// An Uncovered is a number or a vector of the answer with elements that the node cannot change.
 type Uncovered struct {
 	Number
 
