@@ -192,7 +192,11 @@ func explainRun(err error) error {
 	switch {
 	case !ok:
 		return err
-	case errors.Is(err, runtime.ErrGas), strings.Contains(run.Log, "out of memory"):
+	case strings.Contains(run.Log, "out of memory"):
+		return errors.New("planning exceeds the limits of the sandbox: it needs more than 128 MiB of " +
+			"memory; look for an endless loop, use shorter vectors or smaller tables, or compute what " +
+			"depends only on a table in its file")
+	case errors.Is(err, runtime.ErrGas):
 		return fmt.Errorf("planning exceeds the limits of the sandbox; look for an endless loop or a "+
 			"slow function in Map, or use shorter vectors or smaller tables: %w", run.Err)
 	case strings.Contains(run.Err.Error(), `encode_put "response`):
