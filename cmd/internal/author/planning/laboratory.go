@@ -14,8 +14,6 @@ import (
 const (
 	// relaxationsMax bounds how often the accuracies are loosened to find some that can be reached.
 	relaxationsMax = 64
-	// nearMiss is the excess of the closest trial up to which other degrees may still pass.
-	nearMiss = 1.25
 	// lastResortGain is the factor by which the costly set must shrink the error, to be advised.
 	lastResortGain = 2
 )
@@ -233,11 +231,10 @@ func (s *search) resort(ctx context.Context, usual *trial) (*trial, error) {
 		return nil, err
 	}
 
-	reach := nearMiss
-	if closest == nil {
-		closest, reach = usual, lastResortGain
-	}
-	if _, ratio := closest.excess(); ratio > reach {
+	// Other layouts may still pass after a narrow miss, if the effort has room for several.
+	costly := closest != nil && 2*closest.work > effortMax
+	closest = cmp.Or(closest, usual)
+	if _, ratio := closest.excess(); ratio > encryptionMargin || costly && ratio > 1 {
 		return closest, nil
 	}
 

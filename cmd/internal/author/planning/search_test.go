@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -99,4 +100,28 @@ func TestFiveSeriesHaveFiveDigits(t *testing.T) {
 	if got := b.Accuracy[0]; got.Params != "ckks-15" || got.Error > 2e-5 {
 		t.Errorf("got %v", got)
 	}
+}
+
+// These are the tightest accuracies of docs/reference/calc.md.
+func TestBestAccuraciesAreReached(t *testing.T) {
+	slowtest.Only(t)
+
+	x := func(b *calc.Brain) calc.Value { return encrypted(b, "x", 0, 1) }
+	y := func(b *calc.Brain) calc.Value { return encrypted(b, "y", 0, 1) }
+
+	for maxError, value := range map[float64]func(*calc.Brain) calc.Value{
+		5.1e-7: func(b *calc.Brain) calc.Value { return x(b).Mul(y(b)) },
+		1.1e-6: func(b *calc.Brain) calc.Value { return encrypted(b, "x", -8, 8).Sigmoid() },
+		2.8e-6: func(b *calc.Brain) calc.Value { return encrypted(b, "x", -8, 8).Sigmoid() },
+		6.8e-7: func(b *calc.Brain) calc.Value { return b.Constant(1).Div(encrypted(b, "x", 1, 10)) },
+		3.4e-6: func(b *calc.Brain) calc.Value { return b.Constant(1).Div(encrypted(b, "x", 1, 100)) },
+		8.5e-6: func(b *calc.Brain) calc.Value { return x(b).SmoothAbove(y(b), 0.25) },
+		0.004:  func(b *calc.Brain) calc.Value { return x(b).SmoothAbove(y(b), 0.1) },
+		0.0026: func(b *calc.Brain) calc.Value { return x(b).Max(y(b)) },
+	} {
+		t.Run(fmt.Sprint(maxError), func(t *testing.T) {
+			mustReach(t, maxError, answering(maxError, value), Sources{})
+		})
+	}
+	mustReach(t, 1.4e-6, division(1.4e-6), Sources{})
 }
