@@ -16,7 +16,7 @@ const (
 	plannerTimeout = 30 * time.Minute
 	// plannerEnvironment tells Go how much memory there is. It would otherwise let its heap grow to
 	// twice what is in use, and so fail with half of the memory being garbage.
-	plannerEnvironment = "GOMEMLIMIT=96MiB\x00"
+	plannerEnvironment = "GOMEMLIMIT=80MiB\x00"
 )
 
 // RunPlanner runs encode for an author's own build, with that much gas. Unlike [Module.RunEncode],
