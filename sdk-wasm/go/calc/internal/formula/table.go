@@ -35,9 +35,7 @@ type Lookup struct {
 // ClientReads reports whether a client needs the numbers of a table. It computes all that comes
 // before Encrypt or after Decrypt, and whatever it checks with Require.
 func (f *Formula) ClientReads(file string) bool {
-	computed := f.Select(func(n *Node) bool {
-		return n.Op == Encrypt || n.Op == Require && !n.Secret
-	})
+	computed := f.Select(func(n *Node) bool { return n.Op == Encrypt || n.Refuses() })
 	isDecrypt := func(n *Node) bool { return n.Op == Decrypt }
 	isRow := func(n *Node) bool { return n.Table != nil && n.Table.File == file }
 
