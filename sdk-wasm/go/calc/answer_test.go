@@ -35,29 +35,28 @@ func TestVectorIsAnsweredWithItsErrors(t *testing.T) {
 	}
 }
 
-// Intervals alone would multiply the error of this filter by 1.6 in each step.
+// Intervals alone would multiply the error of this filter by 1.3 in each step.
 func TestFilterAfterDecryptKeepsItsError(t *testing.T) {
-	define := func(b *Brain) {
-		describe(b)
-		z := Encrypt(b.Array("z", 40, 0, 10, "")).Decrypt(0.01)
+	for _, length := range []int{40, 600} {
+		define := func(b *Brain) {
+			describe(b)
+			z := Encrypt(b.Array("z", length, 0, 10, "")).Decrypt(0.01)
 
-		estimates := []Value{z.At(0)}
-		for estimate, i := z.At(0), 1; i < z.Len(); i++ {
-			estimate = estimate.Add(z.At(i).Sub(estimate).Mul(0.3))
-			estimates = append(estimates, estimate)
+			estimates := []Value{z.At(0)}
+			for estimate, i := z.At(0), 1; i < length; i++ {
+				estimate = estimate.Add(z.At(i).Sub(estimate).Mul(0.3))
+				estimates = append(estimates, estimate)
+			}
+			b.Answer("estimates", Join(estimates...), "")
 		}
-		b.Answer("estimates", Join(estimates...), "")
-	}
 
-	answer, errs := askWithNoise(t, define, Request{"z": slices.Repeat([]float64{4}, 40)})
-	for i, estimate := range answer.Vectors["estimates"] {
-		off, stated := math.Abs(estimate-4), errs.Vectors["estimates"][i]
-		if off > stated || stated > 1.1*off {
-			t.Errorf("element %d is off by %g, and states %g", i, off, stated)
+		answer, errs := askWithNoise(t, define, Request{"z": slices.Repeat([]float64{4}, length)})
+		for i := range length {
+			off, stated := math.Abs(answer.Vectors["estimates"][i]-4), errs.Vectors["estimates"][i]
+			if off > stated || stated > 1.1*off {
+				t.Fatalf("element %d of %d is off by %g, and states %g", i, length, off, stated)
+			}
 		}
-	}
-	if len(answer.Vectors["estimates"]) != 40 {
-		t.Errorf("got %+v", answer)
 	}
 }
 

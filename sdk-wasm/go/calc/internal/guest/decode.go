@@ -52,7 +52,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 		return nil
 	}
 
-	around := f.Enclose(nodes, errorSteps, leaves(ranges))
+	around := enclose(f, nodes, leaves(ranges))
 	if !around.Finite(nodes) {
 		return formula.ErrNotFinite
 	}
