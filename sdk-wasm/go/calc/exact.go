@@ -5,11 +5,11 @@ package calc
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/guest"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/table"
 )
 
 // A Request holds the fields of a request for [Exact]: an int or a float64 for a number, a
@@ -65,11 +65,11 @@ func (r Request) publicValue(field *formula.Field) string {
 }
 
 func readFile(file string) string {
-	text, err := os.ReadFile(file)
+	text, err := table.ReadFile(file)
 	if err != nil {
-		formula.Fail(err.Error() + "; put the table in the Brain's directory")
+		formula.Fail(err.Error())
 	}
-	return string(text)
+	return text
 }
 
 // checkFields checks what the evaluation does not read: unknown and public fields.

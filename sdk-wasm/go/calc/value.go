@@ -22,7 +22,7 @@ func (b *Brain) Constant(numbers ...float64) Value {
 }
 
 // Encrypt joins values that are computed from the request, and sends them to the node. Each call is
-// one ciphertext, and a Brain may have 16.
+// one ciphertext for every 4,096 elements, and a Brain may have 16.
 //
 // Join the numbers that you will treat alike, as for Dot. Encrypt a number on its own if you will
 // use it on its own, which spares the node from extracting it.

@@ -41,12 +41,33 @@ func (c *candidate) hasStep(index int) bool { return index >= 0 && index < len(c
 // program records the candidate's Program, as its module would. That saves loading a module for
 // each candidate; the build runs the real one in the end.
 func (c *candidate) program(m *abi.Manifest) (*fhe.Program, error) {
+	params, err := fhe.ParamsByName(m.Params)
+	if err != nil {
+		return nil, err
+	}
+	if length := c.longestVector(); length > params.Slots() {
+		return nil, fmt.Errorf("%w: a vector of %d elements exceeds %s", fhe.ErrLimit, length, m.Params)
+	}
+
 	r := &replay{candidate: c}
 	program, err := nativerun.Infer(r, abi.Digest{}, m, nil)
 	if errors.Is(r.refusal, brain.ErrnoDepth) || errors.Is(r.refusal, brain.ErrnoLimit) {
 		return nil, fmt.Errorf("%w: %w", fhe.ErrDepth, err)
 	}
 	return program, err
+}
+
+// longestVector returns the length of the longest register, which is an input or a matrix's result.
+func (c *candidate) longestVector() (length int) {
+	for _, input := range c.Inputs {
+		length = max(length, input.Length)
+	}
+	for _, s := range c.Steps {
+		if s.Op == "matvec" || s.Op == "diagonals" {
+			length = max(length, s.B)
+		}
+	}
+	return length
 }
 
 // replay is a Brain whose infer follows a candidate's steps.

@@ -91,3 +91,28 @@ func TestBetaOfAStockReachesItsAccuracy(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestLongVectorsTakeTheSmallestSetThatFits(t *testing.T) {
+	const length = 5000
+
+	weights := make([]float64, length)
+	for i := range weights {
+		weights[i] = math.Sin(float64(i)) / 100
+	}
+
+	for want, formula := range map[string]func(x calc.Value) calc.Value{
+		"ckks-13": func(x calc.Value) calc.Value { return x.Dot(weights) },
+		"ckks-14": func(x calc.Value) calc.Value { return x.Square().Dot(weights) },
+	} {
+		b, err := nativePlanner(func(b *calc.Brain) {
+			x := calc.Encrypt(b.Array("dosage", length, 0, 2, ""))
+			b.Answer("score", formula(x).Decrypt(0.01), "")
+		}).planBrain(t.Context(), Sources{})
+		if err != nil {
+			t.Fatal(want, err)
+		}
+		if b.Manifest.Params != want {
+			t.Errorf("got %v, want %s", b.Accuracy, want)
+		}
+	}
+}

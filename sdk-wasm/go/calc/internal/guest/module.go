@@ -87,7 +87,8 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 	}
 
 	for i, input := range vectors {
-		numbers, err := encodeInput(f.Nodes[input.Node], results[input.Node], input.Elements)
+		values := results[input.Node][input.Start:][:len(input.Elements)]
+		numbers, err := encodeInput(f.Nodes[input.Node], values, input.Elements)
 		if err != nil {
 			return err
 		}

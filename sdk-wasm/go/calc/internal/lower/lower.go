@@ -9,8 +9,12 @@ import (
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/interval"
 )
 
-// vectorsMax is a manifest's limit on inputs, and on outputs.
-const vectorsMax = 16
+const (
+	// vectorsMax is a manifest's limit on inputs, and on outputs.
+	vectorsMax = 16
+	// inputLengthMax is the number of slots in the smallest parameter set.
+	inputLengthMax = 4096
+)
 
 // Choices are what the build decides by asking the compiler.
 type Choices struct {
@@ -244,16 +248,27 @@ func zip(left, right []form, combine func(a, b form) form) []form {
 	return forms
 }
 
+// input sends a long vector in parts, so that its weighted sums need no larger parameter set.
 func (l *lowering) input(n *formula.Node) []form {
+	var forms []form
+	for part := range slices.Chunk(l.ranges[n.ID], inputLengthMax) {
+		forms = append(forms, l.inputPart(Vector{Node: n.ID, Start: len(forms)}, part)...)
+	}
+	return forms
+}
+
+func (l *lowering) inputPart(vector Vector, ranges []interval.Interval) []form {
 	if len(l.Plan.Inputs) == vectorsMax {
-		l.fail("a Brain may encrypt " + strconv.Itoa(vectorsMax) + " times; pass several values to " +
-			"one Encrypt, and separate them with At")
+		l.fail("a Brain may encrypt " + strconv.Itoa(vectorsMax) + " times, and each " +
+			strconv.Itoa(inputLengthMax) + " elements count once; pass several values to one Encrypt, and " +
+			"separate them with At")
 	}
 
 	r := &register{step: l.emit(Step{Op: Input, A: len(l.Plan.Inputs)}, nil)}
-	vector := Vector{Node: n.ID, Register: r.step}
-	forms := make([]form, n.Length)
-	for i, exact := range l.ranges[n.ID] {
+	vector.Register = r.step
+
+	forms := make([]form, len(ranges))
+	for i, exact := range ranges {
 		scale := scaleFor(exact, float64(l.choices.Gain), l.choices.Gain == 1)
 		rounding := floatError * exact.Magnitude() / scale.Factor
 

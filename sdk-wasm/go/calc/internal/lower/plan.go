@@ -22,7 +22,9 @@ type Plan struct {
 type Vector struct {
 	// Node is the ID of the formula's node, and Register the index of the step.
 	Node, Register int
-	Elements       []Element
+	// Start is the index of the first element in the node.
+	Start    int
+	Elements []Element
 }
 
 // An Element converts one number between the author's unit and a register's.
@@ -174,6 +176,7 @@ func (c *codec) plan(p *Plan) {
 func (c *codec) vector(v *Vector) {
 	integer(c, &v.Node)
 	integer(c, &v.Register)
+	integer(c, &v.Start)
 	list(c, &v.Elements, func(e *Element) {
 		for _, field := range []*float64{&e.Offset, &e.Factor, &e.Range.Low, &e.Range.High} {
 			c.float(field)

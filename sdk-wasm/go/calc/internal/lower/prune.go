@@ -47,8 +47,7 @@ func (p *Plan) prune() {
 
 func (l *lowering) listUnsent(f *formula.Formula) {
 	for _, n := range f.Reach(f.Answers(), nil) {
-		sends := func(input Vector) bool { return input.Node == n.ID }
-		if n.Op != formula.Encrypt || slices.ContainsFunc(l.Plan.Inputs, sends) {
+		if n.Op != formula.Encrypt || l.Plan.sent(n.ID) == n.Length {
 			continue
 		}
 
@@ -58,6 +57,16 @@ func (l *lowering) listUnsent(f *formula.Formula) {
 		}
 		l.Plan.Unsent = append(l.Plan.Unsent, vector)
 	}
+}
+
+// sent counts the elements of a node that the inputs have.
+func (p *Plan) sent(node int) (elements int) {
+	for _, input := range p.Inputs {
+		if input.Node == node {
+			elements += len(input.Elements)
+		}
+	}
+	return elements
 }
 
 // operands returns the fields of a step that name registers.
