@@ -108,3 +108,44 @@ func TestRequiredVarianceBoundsTheCovariance(t *testing.T) {
 		})
 	}
 }
+
+func TestMeanOfAPartlyCentredVectorKeepsBothTerms(t *testing.T) {
+	p, err := Plan(func(b *Brain) {
+		x := Encrypt(b.Array("x", 16, 0, 1, ""))
+		shrunk := x.Sub(x.Mean().Mul(0.5))
+		b.Answer("scaled", x.Mul(shrunk.Mean()).At(0).Decrypt(1), "")
+		b.Answer("sum", shrunk.Sum().Decrypt(1), "")
+	}, guest.Entries{"boost": "1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	request := Request{"x": slices.Repeat([]float64{0.6}, 16)}
+	checkAnswer(t, p, request, 1e-6, map[string]float64{"scaled": 0.18, "sum": 4.8})
+}
+
+func TestUncentredFactorMagnifiesTheRoundingOfAMean(t *testing.T) {
+	const low = 1e7
+	define := func(b *Brain) {
+		x, y := Encrypt(b.Array("x", 16, low, low+1, "")), Encrypt(b.Array("y", 16, low, low+1, ""))
+		b.Answer("sum", centre(x).Dot(y).Decrypt(1), "")
+	}
+
+	p, err := Plan(define, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	random := rand.New(rand.NewPCG(9, 10))
+	for range 10 {
+		request := Request{
+			"x": randomSeries(random, 16, low, low+1), "y": randomSeries(random, 16, low, low+1),
+		}
+
+		want, err := ExactWith(define, "", request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkAnswer(t, p, request, math.Inf(1), want.Numbers)
+	}
+}

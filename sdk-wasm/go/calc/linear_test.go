@@ -385,7 +385,7 @@ func TestSecretFilterHasAConstantForEachPosition(t *testing.T) {
 
 func TestRoundingBeyondADomainIsNoMistake(t *testing.T) {
 	p, err := Plan(func(b *Brain) {
-		z := b.Array("z", 20, -1, 1, "")
+		z := b.Array("z", 250, -1, 1, "")
 		squares := Encrypt(z).Square()
 
 		variance := squares.At(0)
@@ -394,15 +394,24 @@ func TestRoundingBeyondADomainIsNoMistake(t *testing.T) {
 		}
 		b.Answer("volatility", variance.Decrypt(1).Sqrt(), "")
 
-		direction := b.Constant(slices.Repeat([]float64{1}, 20)...).Normalize()
+		direction := b.Constant(slices.Repeat([]float64{1}, 250)...).Normalize()
 		b.Answer("angle", Encrypt(z.Normalize()).Dot(direction).Decrypt(1).Acos(), "")
 	}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	request := Request{"z": slices.Repeat([]float64{-0.3}, 20)}
+	request := Request{"z": slices.Repeat([]float64{-0.3}, 250)}
 	checkAnswer(t, p, request, 1e-4, map[string]float64{"volatility": 0.3, "angle": math.Pi})
+}
+
+func TestSmallStepBeyondADomainIsAMistake(t *testing.T) {
+	_, err := Plan(func(b *Brain) {
+		b.Answer("y", Encrypt(b.Number("x", 0, 1e10, "").Sub(5).Sqrt()).Decrypt(1), "")
+	}, nil)
+	if err == nil || !strings.Contains(err.Error(), "must not be negative") {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestSpikeOfAMapIsNotMovedIntoADomain(t *testing.T) {

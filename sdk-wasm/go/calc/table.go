@@ -78,6 +78,10 @@ func (b *Brain) readTable(declared *formula.Table) Table {
 		formula.Fail(file + " " + table.ErrTooLarge.Error())
 	}
 
+	// The names are public, so they must not be a secret table's first column of numbers.
+	if declared.Secret && content.Nameless != nil {
+		formula.Fail(file + " " + content.Nameless.Error())
+	}
 	if declared.Secret {
 		checkSecretNumbers(declared)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // overshoot is the part of its size by which a range may leave a domain through rounding alone.
-const overshoot = 0x1p-30
+const overshoot = 0x1p-40
 
 // domain returns the arguments of a function that is finite at their ends, and otherwise all
 // numbers. An argument is moved into it: rounding takes the cosine of two equal vectors just beyond

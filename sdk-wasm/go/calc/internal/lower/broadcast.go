@@ -46,6 +46,9 @@ func (l *lowering) summed(f form) form {
 	rest := f.terms
 	f.terms = nil
 
+	// The form may already have a term of a sum, with which the new one must merge.
+	var sums form
+
 	for len(rest) > 0 {
 		r, count := rest[0].register, 1
 		for count < len(rest) && rest[count].register == r {
@@ -56,15 +59,13 @@ func (l *lowering) summed(f form) form {
 		differs := func(t term) bool { return t.weight.limits != w.limits }
 		whole := count == len(r.slots) && count >= summedMin
 		if whole && w.limits.IsPoint() && !slices.ContainsFunc(own, differs) {
-			own = []term{{l.sumOf(r), 0, w}}
+			sums = sums.add(form{terms: []term{{l.sumOf(r), 0, w}}})
+		} else {
+			f.terms = append(f.terms, own...)
 		}
-
-		f.terms = append(f.terms, own...)
 		rest = rest[count:]
 	}
-
-	slices.SortFunc(f.terms, term.compare)
-	return f
+	return f.add(sums)
 }
 
 func (l *lowering) sumOf(r *register) *register {

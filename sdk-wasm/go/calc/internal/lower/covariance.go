@@ -38,16 +38,23 @@ func (l *lowering) covaried(n *formula.Node) []*formula.Node {
 // covariance lowers such a sum as that of x*y, less the product of the means for each element.
 // Centring first would take a register for each vector, whose rounding and whose doubled range then
 // enter every product.
-func (l *lowering) covariance(x, y *formula.Node) []form {
+func (l *lowering) covariance(n *formula.Node) []form {
+	vectors := l.covaried(n)
+	x, y := vectors[0], vectors[1]
+
 	u, v := l.deviations(x), l.deviations(y)
 	count := float64(len(u))
 
 	means := l.product(l.meanOf(x, u), l.meanOf(y, v))[0]
 	f := total(l.product(u, v)).sub(means.times(public(count)))
 
-	// The formula subtracts a rounded mean from each element, and rounds each product.
-	sizeX, sizeY := formula.Hull(l.ranges[x.ID]), formula.Hull(l.ranges[y.ID])
-	bulk := 2 * count * (sizeX.Magnitude()*sizeY.Radius() + sizeY.Magnitude()*sizeX.Radius())
+	// The formula subtracts a rounded mean from each element, and its other factor multiplies that
+	// error, as it does the rounding of the product.
+	size := func(m *formula.Node) float64 { return formula.Hull(l.ranges[m.ID]).Magnitude() }
+	factors := n.Operands[0].Operands
+	left, right := factors[0], factors[len(factors)-1]
+
+	bulk := count * (size(x)*size(right) + size(y)*size(left))
 	f.rounding = f.rounding.Widen((count + 8) * operationError * bulk)
 	return []form{f}
 }

@@ -164,8 +164,7 @@ func (l *lowering) lower(n *formula.Node) []form {
 	case l.isCurve(n):
 		return l.settleAll(n, l.series(l.formsOf(l.chains[n.ID].base), l.curve(n)))
 	case l.covaried(n) != nil:
-		vectors := l.covaried(n)
-		return l.settleAll(n, l.covariance(vectors[0], vectors[1]))
+		return l.settleAll(n, l.covariance(n))
 	case l.isLinear(n):
 		return l.linear(n)
 	case n.Op.Elementwise():
