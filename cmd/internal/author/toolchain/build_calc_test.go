@@ -37,7 +37,7 @@ func TestCalcTemplate(t *testing.T) {
 	built := build(t, dir)
 
 	// The series are fitted in WebAssembly, so this digest is the same on every processor.
-	const model = "sha256:4089ced0c3d83296c41071c0075d49c168e85f1f8ef1ec6f7e6abfaf9d4c70d7"
+	const model = "sha256:1ac7d5916d415de214fc0e08d5e2d6f02999b267315eb851adad0469e14c033a"
 	if built.Name != "risk" || built.Model.String() != model || built.Notes != nil {
 		t.Errorf("built %s with the model %s and the notes %q", built.Name, built.Model, built.Notes)
 	}
