@@ -210,8 +210,12 @@ func (r *CheckReport) writeErrors(t *columns) {
 		}
 	}
 
-	if r.manifest.Answer.Errors == abi.ErrorsSampled {
+	if r.manifest.Answer.Errors != "" {
 		t.flush()
+		t.out.WriteString("Outputs are scaled, so these are not in the answer's unit; the build prints " +
+			"those.\n")
+	}
+	if r.manifest.Answer.Errors == abi.ErrorsSampled {
 		t.out.WriteString("These errors are no guarantee: the Brain has a function whose bound is only " +
 			"sampled.\n")
 	}
