@@ -405,6 +405,29 @@ func TestRoundingBeyondADomainIsNoMistake(t *testing.T) {
 	checkAnswer(t, p, request, 1e-4, map[string]float64{"volatility": 0.3, "angle": math.Pi})
 }
 
+func TestLoopOverElementsSharesOneProduct(t *testing.T) {
+	define := func(b *Brain) {
+		z := Encrypt(b.Array("z", 250, 40, 400, ""))
+
+		variance := z.At(0).Square()
+		for i := 1; i < z.Len(); i++ {
+			variance = variance.Mul(0.94).Add(z.At(i).Sub(100).Mul(z.At(i)).Mul(0.06))
+		}
+		b.Answer("y", variance.Add(z.At(3).Mul(z.At(4))).Decrypt(1), "")
+	}
+
+	p, err := Plan(define, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if products := strings.Count(p.response["report"], `"mul"`); products != 2 {
+		t.Errorf("got %d products", products)
+	}
+	if stated := askRandomly(t, p, define, 250); stated > 1e-4 {
+		t.Errorf("the stated error is %v", stated)
+	}
+}
+
 func TestSmallStepBeyondADomainIsAMistake(t *testing.T) {
 	_, err := Plan(func(b *Brain) {
 		b.Answer("y", Encrypt(b.Number("x", 0, 1e10, "").Sub(5).Sqrt()).Decrypt(1), "")

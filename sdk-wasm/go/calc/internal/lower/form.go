@@ -76,6 +76,8 @@ type register struct {
 	// pending counts, for each slot, the terms of an [accumulator] up to its own. It is 0 for a slot
 	// that has none.
 	pending []int
+	// largest remembers the magnitude, and is 0 before it is needed.
+	largest float64
 }
 
 // A slot is one element of a register.

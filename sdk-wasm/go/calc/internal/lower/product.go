@@ -26,6 +26,8 @@ func (l *lowering) multiply(a, b *formula.Node, length int) []form {
 		return zip(left, right, func(f, g form) form { return f.times(g.constant).withBulk(f, g) })
 	case isConstant(left):
 		return l.multiply(b, a, length)
+	case shareSlots(left, right):
+		return l.product(left, right)
 	case slices.EqualFunc(left, right, form.equal):
 		factor := l.factorOf(a, length)
 		squares := l.product(factor, factor)
@@ -38,6 +40,36 @@ func (l *lowering) multiply(a, b *formula.Node, length int) []form {
 	default:
 		return l.product(l.factorOf(a, length), l.factorOf(b, length))
 	}
+}
+
+// shareSlots reports whether two factors take the same slots of two registers, which can then be
+// multiplied as they are. A loop that squares each element of a series thus needs one product.
+func shareSlots(left, right []form) bool {
+	if len(left[0].terms) != 1 || len(right[0].terms) != 1 {
+		return false
+	}
+
+	u, v := left[0].terms[0].register, right[0].terms[0].register
+	if len(u.slots) != len(v.slots) || len(u.slots) == len(left) {
+		return false
+	}
+
+	for i := range left {
+		a, b := left[i].terms, right[i].terms
+		if len(a) != 1 || len(b) != 1 || a[0].register != u || b[0].register != v ||
+			a[0].index != b[0].index {
+			return false
+		}
+	}
+	return u.isFactor() && v.isFactor()
+}
+
+// isFactor reports whether a register is small enough to be multiplied.
+func (r *register) isFactor() bool {
+	if r.largest == 0 { // A loop asks once for each slot.
+		r.largest = r.magnitude()
+	}
+	return r.largest <= factorMax
 }
 
 // factorOf returns a node as a factor of that length, and stores it only once.
@@ -67,7 +99,7 @@ func (l *lowering) factor(forms []form) []form {
 	if l.choices.Boost && len(forms) == 1 && forms[0].isNarrow() {
 		return l.pinned(forms[0])
 	}
-	if r := aligned(forms); r != nil && r.magnitude() <= factorMax {
+	if r := aligned(forms); r != nil && r.isFactor() {
 		return forms
 	}
 
@@ -97,10 +129,11 @@ func (l *lowering) pinned(f form) []form {
 	return l.emitSeries(argument, series.Series{scale.Offset, scale.Factor}, f.exact, errors)
 }
 
-// product multiplies aligned forms. It multiplies out (a + b*u)(c + d*v), so that u*v is the only
-// encrypted product. The squared distances from one vector to many thus share a single one.
+// product multiplies forms that each have the same slot of two registers. It multiplies out
+// (a + b*u)(c + d*v), so that u*v is the only encrypted product. The squared distances from one
+// vector to many thus share a single one.
 func (l *lowering) product(left, right []form) []form {
-	u, v := aligned(left), aligned(right)
+	u, v := left[0].terms[0].register, right[0].terms[0].register
 	uv := l.registerProduct(u, v)
 
 	unit := Scale{0, 1}
@@ -108,11 +141,12 @@ func (l *lowering) product(left, right []form) []form {
 	for i := range forms {
 		a, b := left[i].constant, left[i].terms[0].weight
 		c, d := right[i].constant, right[i].terms[0].weight
+		index := left[i].terms[0].index
 
 		f := constantForm(a.mul(c))
-		f = f.add(slotForm(u, i, unit).times(b.mul(c)))
-		f = f.add(slotForm(v, i, unit).times(a.mul(d)))
-		f = f.add(slotForm(uv, i, unit).times(b.mul(d)))
+		f = f.add(slotForm(u, index, unit).times(b.mul(c)))
+		f = f.add(slotForm(v, index, unit).times(a.mul(d)))
+		f = f.add(slotForm(uv, index, unit).times(b.mul(d)))
 
 		f.exact = f.exact.Clamp(left[i].exact.Mul(right[i].exact))
 		forms[i] = f.withBulk(left[i], right[i])
