@@ -92,7 +92,8 @@ func TestAnswerIsAVector(t *testing.T) {
 		Precision struct{ Numbers map[string]float64 }
 	}
 	out := w.run(exitOK, ask+" --json")
-	w.must(json.Unmarshal([]byte(out[strings.Index(out, "{"):]), &result))
+	_, object, _ := strings.Cut(out, "{")
+	w.must(json.Unmarshal([]byte("{"+object), &result))
 	wantClose(result.Answer.Filtered, result.Precision.Numbers["filtered"])
 
 	w.run(exitOK, "ask filter @filter/rows.csv --out answers.csv")

@@ -36,8 +36,8 @@ func findStencils(prog *fhe.Program, same []fhe.NodeID) map[fhe.NodeID]*stencil 
 	return stencils
 }
 
-// stencilOf returns the stencil of a node. In the baseline, each node has its own, with as many baby
-// steps as a matrix with that number of diagonals.
+// stencilOf returns the stencil of a node. In the baseline, each node has its own, with as many
+// baby steps as a matrix with that number of diagonals.
 func (l *lowerer) stencilOf(id fhe.NodeID) *stencil {
 	operand := l.same[l.prog.Nodes[id].A]
 	s := l.stencils[operand]

@@ -58,7 +58,8 @@ func TestCovarianceNeedsNoCentredVector(t *testing.T) {
 			}
 
 			// Half of the values at each end give the largest variance.
-			x, y := slices.Repeat([]float64{low, low + 2}, length/2), slices.Repeat([]float64{6, 0}, length/2)
+			x := slices.Repeat([]float64{low, low + 2}, length/2)
+			y := slices.Repeat([]float64{6, 0}, length/2)
 			checkAnswer(t, p, Request{"x": x, "y": y}, 1e-6, map[string]float64{
 				"variance": 1, "covariance": -3, "half": -3,
 			})
@@ -66,7 +67,9 @@ func TestCovarianceNeedsNoCentredVector(t *testing.T) {
 	}
 }
 
-func checkAnswer(t *testing.T, p *planned, request Request, limit float64, want map[string]float64) {
+func checkAnswer(
+	t *testing.T, p *planned, request Request, limit float64, want map[string]float64,
+) {
 	t.Helper()
 
 	answer, errs, err := p.ask(t, request, 0)

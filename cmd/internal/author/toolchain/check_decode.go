@@ -54,7 +54,8 @@ func (c *checker) checkDecode(
 		return nil
 	}
 
-	for _, up := range failureCorners(outputs) {
+	enclosed := c.report.manifest.Answer.Errors == abi.ErrorsBounded && s.Errors != nil
+	for _, up := range failureCorners(outputs, enclosed) {
 		moved := stated.Moved(outputs, s.Outputs, p.honest, up)
 		_, err := p.module.WithRequest(request).RunDecode(ctx, args, moved)
 		if errors.Is(err, hostcall.ErrGuest) || c.last.Err != nil && ctx.Err() == nil {
@@ -72,8 +73,8 @@ func (c *checker) checkDecode(
 
 // failureCorners returns the corners at which decode is tried. With many scores they are not all
 // corners, but any two scores still meet at all four combinations of their ends, because their
-// indices differ in some bit.
-func failureCorners(outputs []abi.Output) []stated.Corner {
+// indices differ in some bit. Two corners suffice if an error run has already enclosed all of them.
+func failureCorners(outputs []abi.Output, enclosed bool) []stated.Corner {
 	if list, all := stated.PublicCorners(outputs, nil, nil, ""); all {
 		return list
 	}
@@ -84,6 +85,10 @@ func failureCorners(outputs []abi.Output) []stated.Corner {
 	}
 
 	list := []stated.Corner{func(int) bool { return false }, func(int) bool { return true }}
+	if enclosed {
+		return list
+	}
+
 	for bit := range bits.Len(uint(scores - 1)) {
 		list = append(list,
 			func(i int) bool { return i>>bit&1 == 0 },

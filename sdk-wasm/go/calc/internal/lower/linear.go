@@ -13,8 +13,8 @@ const (
 	// operationError bounds the rounding of one linear operation, in the formula and in its form
 	// together, as a part of the bulk of the result.
 	operationError = 0x1p-50
-	// negligibleTerm is the part of all terms of a form below which one counts as an error. No constant
-	// has that many digits, and a recursive filter would otherwise carry all its past.
+	// negligibleTerm is the part of all terms of a form below which one counts as an error. No
+	// constant has that many digits, and a recursive filter would otherwise carry all its past.
 	negligibleTerm = 0x1p-52
 	// negligibleRounding is the part of a form's bulk below which the causes of its rounding are not
 	// told apart.

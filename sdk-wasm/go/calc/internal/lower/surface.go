@@ -222,11 +222,12 @@ func (l *lowering) separated(s *surface) []form {
 	moved := fitted.Within(window)
 
 	// Each degree gets the blame for the fit in proportion to the coefficients that it drops.
-	errors := make(deviation, len(l.Series)-1)
+	errors := make(deviation, len(l.Series)+1)
 	errors[0] = fitted.Rounding() + moved.Rounding()
 	share := s.atlas.Distance(fitted) / (beyond[0] + beyond[1] + fine)
 	errors[0] += share * fine
-	errors = append(errors, share*beyond[0], share*beyond[1])
+	errors[len(errors)-2] = share * beyond[0]
+	errors[len(errors)-1] = share * beyond[1]
 
 	for axis, drift := range drifts {
 		errors = errors.plus(moved.Steepness(axis), drift)
