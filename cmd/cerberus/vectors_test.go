@@ -88,8 +88,12 @@ func TestAnswerIsAVector(t *testing.T) {
 	w.run(exitUsage, ask+" --why", `"filtered" is a vector`)
 
 	var result struct {
-		Answer    struct{ Filtered []float64 }
-		Precision struct{ Numbers map[string]float64 }
+		Answer struct {
+			Filtered []float64 `json:"filtered"`
+		} `json:"answer"`
+		Precision struct {
+			Numbers map[string]float64 `json:"numbers"`
+		} `json:"precision"`
 	}
 	out := w.run(exitOK, ask+" --json")
 	_, object, _ := strings.Cut(out, "{")
