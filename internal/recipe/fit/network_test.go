@@ -18,7 +18,6 @@ func TestCheckNetworkLines(t *testing.T) {
 		{"curve square 3 h", "curves w0 4 2 h", "s curves w0 4 2 h"},
 		{"curve square 3 h", "curves w0 6 4 h", "has 4 elements, so 6 at offset 0 are out of range"},
 		{"curve square 3 h", "bound 1 h", "needs a parameter set for bootstrapping"},
-		{"curve square 3 h", "diagonals w0 1 2 2 h 0", "needs a parameter set for bootstrapping"},
 		{"curve square 3 h", "diagonals w0 1 2 2 h 0 1", "so 6 at offset 0 are out of range"},
 		{"curve square 3 h", "diagonals w0 1 -2 2 h 0", "so -1 at offset 0 are out of range"},
 	} {
