@@ -37,7 +37,7 @@ func TestCalcBuildIsReproducible(t *testing.T) {
 func TestCalcPlanningStaysInTheSandbox(t *testing.T) {
 	const anchor = "\tweights := "
 	for statement, want := range map[string]string{
-		"_ = []int{}[len(b.Table(\"rows.csv\").Names())]": "main.go:15: rows.csv line 2",
+		`_ = b.Table("rows.csv").Column("smoker").Rows()`: "main.go:15: rows.csv line 2",
 		"_ = make([]int, 1)[b.Constant(1).Len()]":         "main.go:15: panic: runtime error: index out",
 		"for b != nil {\n\t}":                             "exceeds the limits of the sandbox",
 		"for s := \"x\"; b != nil; s += s {\n\t}":         "exceeds the limits of the sandbox",
