@@ -37,8 +37,8 @@ type approach struct {
 	rungs  int
 	closed [][]int
 
-	// refused has degrees that the present layout cannot have, and levels is what it leaves to
-	// products and series.
+	// refused has the degrees that the present layout cannot have. levels is its budget of
+	// multiplicative depth for products and series.
 	refused [][]int
 	levels  int
 }

@@ -41,11 +41,8 @@ func (c *candidate) hasStep(index int) bool { return index >= 0 && index < len(c
 // program records the candidate's Program, as its module would. That saves loading a module for
 // each candidate; the build runs the real one in the end.
 func (c *candidate) program(m *abi.Manifest) (*fhe.Program, error) {
-	params, err := fhe.ParamsByName(m.Params)
-	if err != nil {
-		return nil, err
-	}
-	if length := c.longestVector(); length > params.Slots() {
+	length := c.longestVector()
+	if length > offeredSet(m.Params).Slots() {
 		return nil, fmt.Errorf("%w: a vector of %d elements exceeds %s", fhe.ErrLimit, length, m.Params)
 	}
 

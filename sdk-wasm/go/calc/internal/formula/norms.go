@@ -111,7 +111,7 @@ func (s *norms) of(n *Node) float64 {
 	largest, root := splitNorm(s.results[n.ID])
 	bound := largest * root
 	if n.Length > 1 {
-		// Infinity times 0 is no number, and so is not less.
+		// The derived bound is NaN for infinity times 0, which min would pass on.
 		if derived := s.derived(n); derived < bound {
 			bound = derived
 		}

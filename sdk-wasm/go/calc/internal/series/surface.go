@@ -92,7 +92,8 @@ func (t Tensor) Separate(degrees [2]int, enough float64) (s Surface, rest float6
 		left.subtract(term)
 		s = append(s, term)
 
-		if rest = left.Size(); rest <= enough || len(s) == termsMax {
+		rest = left.Size()
+		if rest <= enough || len(s) == termsMax {
 			return s, rest
 		}
 	}
