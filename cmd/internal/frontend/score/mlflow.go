@@ -280,6 +280,7 @@ func writeErrorWith(w http.ResponseWriter, err error, body map[string]any) {
 		connect.CodeResourceExhausted:  {http.StatusTooManyRequests, "RESOURCE_EXHAUSTED"},
 		connect.CodeFailedPrecondition: {http.StatusInternalServerError, "INVALID_STATE"},
 		connect.CodeUnavailable:        {http.StatusServiceUnavailable, "TEMPORARILY_UNAVAILABLE"},
+		connect.CodeDeadlineExceeded:   {http.StatusGatewayTimeout, "DEADLINE_EXCEEDED"},
 	}[e.Code()], outcome{http.StatusInternalServerError, "INTERNAL_ERROR"})
 	if e.Meta().Get(codeHeader) == keyReused { // The IETF's draft for Idempotency-Key prescribes it.
 		o.status = http.StatusUnprocessableEntity

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"connectrpc.com/connect"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -23,9 +22,6 @@ const (
 	tagBytes   = 22
 	tokenBytes = abi.DigestBytes + tagBytes
 
-	// proofsAtOnce bounds the bundles in memory, each of which takes several times its size.
-	proofsAtOnce = 2
-
 	proofExpired = "proof_expired"
 )
 
@@ -34,15 +30,12 @@ const (
 // The server stores neither. The cluster has the bundles, and a token authenticates the pair, so
 // every replica with the same identity can answer for the others, also after a restart. Only a
 // shareable answer gets a token, so no token leads to ciphertexts whose exact scores are known.
-type proofs struct {
-	secret   []byte
-	fetching *semaphore.Weighted
-}
+type proofs struct{ secret []byte }
 
 // newProofs derives the secret of tokens as [openReplies] derives its own.
 func newProofs(c *client.Client) proofs {
 	secret := c.Sign(abi.LabelledDigest("cerberus proof token secret v1"))
-	return proofs{secret: secret[:], fetching: semaphore.NewWeighted(proofsAtOnce)}
+	return proofs{secret: secret[:]}
 }
 
 // token returns the only valid token for a bundle and an API key.
@@ -71,19 +64,6 @@ func (p proofs) bundleOf(token, apiKey string) (abi.Digest, error) {
 			"API key by a server with this identity; use the key that asked for the result")
 	}
 	return bundle, nil
-}
-
-// limit lets calls of GetProof wait for their turn. It wraps the whole handler, because a bundle
-// stays in memory until the response has been written.
-func (p proofs) limit(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if p.fetching.Acquire(r.Context(), 1) != nil {
-			return // The caller has left.
-		}
-		defer p.fetching.Release(1)
-
-		next.ServeHTTP(w, r)
-	})
 }
 
 // repliesName returns the name under which a model's replies are stored. A server with proofs has
@@ -127,6 +107,9 @@ func (s *Server) GetProof(
 	}
 
 	pack, task, err := s.config.Gateway.Client().ExportBundle(ctx, digest)
+	if err != nil && ctx.Err() != nil {
+		return nil, errWaited(ctx, "the nodes to send the proof")
+	}
 	if err != nil {
 		return nil, proofError(err)
 	}

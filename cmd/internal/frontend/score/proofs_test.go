@@ -116,7 +116,7 @@ func TestProofs(t *testing.T) {
 
 		// Failures release their places too.
 		unknown := r.proofs.token(abi.Digest{1}, strings.TrimPrefix(alice, "Bearer "))
-		for range proofsAtOnce + 1 {
+		for range buildsMax + 1 {
 			r.wantProof(http.StatusNotFound, "no longer has this proof", alice, unknown)
 		}
 	})

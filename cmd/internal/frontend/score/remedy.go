@@ -13,6 +13,9 @@ import (
 // retryHeader names the response header that says where repeating a request can help.
 const retryHeader = "Cerberus-Retry"
 
+// retryNever is its value if repeating changes nothing.
+const retryNever = "never"
+
 // A remedy tells a caller whether to repeat a request.
 type remedy int
 
@@ -31,7 +34,7 @@ const (
 // obeys Retry-After would sleep for hours although another replica can answer.
 func (r remedy) write(h http.Header) {
 	headers := map[remedy]struct{ where, seconds string }{
-		giveUp:        {"never", ""},
+		giveUp:        {retryNever, ""},
 		tryAgain:      {"here", ""},
 		tryElsewhere:  {"elsewhere", ""},
 		awaitRoom:     {"here", "1"},

@@ -255,6 +255,7 @@ func (s *Server) ask(ctx context.Context, c call, rows []client.Row) ([]client.R
 	}
 
 	answers, err := s.enqueue(ctx, c, rows)
+	notePayments(ctx, answers)
 	for _, a := range answers {
 		s.metrics.cost.WithLabelValues(m.Name).Add(units(a.Cost.Price))
 		if !errors.Is(a.Err, client.ErrNotAsked) {

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -35,8 +36,9 @@ const (
 	callsMax, waitingRowsMax, waitingBytesMax = 1024, 4 * gateway.BatchRowsMax, 8 * bodyBytesMax
 	// readingMax bounds the calls whose rows are read at the same time.
 	readingMax = 4
-	// ioTimeout bounds the reading of a request and each write of a response.
+	// ioTimeout bounds the reading of a request and the writing of each writeBytesMax of a response.
 	ioTimeout, idleTimeout = 30 * time.Second, 10 * time.Minute
+	writeBytesMax          = 64 << 10
 )
 
 // Config configures a [Server].
@@ -76,6 +78,8 @@ type Server struct {
 	metrics *metrics
 	replies *replies.Cache
 	proofs  proofs
+	// transfers bounds the memory of proofs.
+	transfers *transfers
 	// calls, rows and bytes enforce the limits on calls in progress. reading bounds the tables that
 	// are parsed at once, which takes many times their size.
 	calls, rows, bytes, reading *semaphore.Weighted
@@ -96,7 +100,7 @@ func New(c Config) *Server {
 		config: c, calls: semaphore.NewWeighted(callsMax), rows: semaphore.NewWeighted(waitingRowsMax),
 		bytes: semaphore.NewWeighted(waitingBytesMax), reading: semaphore.NewWeighted(readingMax),
 		startup: newStartup(), refreshTimeout: refreshTimeout,
-		replies: openReplies(c), proofs: newProofs(c.Gateway.Client()),
+		replies: openReplies(c), proofs: newProofs(c.Gateway.Client()), transfers: newTransfers(),
 	}
 	s.metrics = newMetrics(s)
 	s.metrics.addReplies(s.replies)
@@ -170,7 +174,7 @@ func (s *Server) httpServer(h http.Handler) *http.Server {
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
 	return &http.Server{
-		Handler: s.countResponses(h), Protocols: protocols,
+		Handler: trailersOnly(s.countResponses(withDeadline(h))), Protocols: protocols,
 		HTTP2:       &http.HTTP2Config{MaxConcurrentStreams: 2 * callsMax},
 		ReadTimeout: ioTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
 		ErrorLog: slog.NewLogLogger(s.config.Log.Handler(), slog.LevelDebug),
@@ -197,7 +201,7 @@ func (s *Server) routes() http.Handler {
 	prefix, scores := scorev1connect.NewScoreServiceHandler(s, limits, codecs)
 	keyed.Handle(prefix, s.afterStart(s.shedJSON(scores)))
 	prefix, bundles := scorev1connect.NewProofServiceHandler(s, limits, codecs)
-	keyed.Handle(prefix, s.afterStart(s.proofs.limit(bundles)))
+	keyed.Handle(prefix, s.afterStart(s.limitProofs(bundles)))
 	for _, base := range []string{"", "/models/{model}"} {
 		keyed.Handle("POST "+base+"/invocations", s.afterStart(http.HandlerFunc(s.invoke)))
 	}
@@ -294,7 +298,8 @@ func (b *countedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A deadlineWriter keeps a caller that does not read from holding its place for ever.
+// A deadlineWriter keeps a caller that does not read from holding its place for ever. One that
+// reads slowly may take as long as it needs.
 type deadlineWriter struct {
 	http.ResponseWriter
 
@@ -302,9 +307,17 @@ type deadlineWriter struct {
 }
 
 // Write implements [io.Writer].
-func (w deadlineWriter) Write(p []byte) (int, error) {
-	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(w.now().Add(ioTimeout))
-	return w.ResponseWriter.Write(p)
+func (w deadlineWriter) Write(p []byte) (written int, _ error) {
+	control := http.NewResponseController(w.ResponseWriter)
+	for part := range slices.Chunk(p, writeBytesMax) {
+		_ = control.SetWriteDeadline(w.now().Add(ioTimeout))
+		n, err := w.ResponseWriter.Write(part)
+		written += n
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 // Flush implements [http.Flusher].

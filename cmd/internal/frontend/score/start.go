@@ -158,6 +158,9 @@ func (s *Server) afterStart(next http.Handler) http.Handler {
 			_ = control.SetReadDeadline(s.config.Now().Add(ioTimeout))
 		}
 
+		if err != nil && r.Context().Err() != nil {
+			err = errWaited(r.Context(), "the server to start")
+		}
 		if err != nil {
 			refuse(w, r, err)
 			return
