@@ -57,6 +57,12 @@ def wait_for(event: str, condition: Callable[[], object]) -> None:
         raise TimeoutError(f"waited {PATIENCE} s for {event}")
 
 
+def cpu_seconds(pid: int) -> float:
+    """Return the user and system time of a process."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 @contextmanager
 def workspace() -> Iterator[Path]:
     """Yield a temporary directory, which is kept if the block raises an exception."""
@@ -104,6 +110,18 @@ class Daemon:
         if number in (signal.SIGKILL, signal.SIGTERM):
             self._process.wait(PATIENCE)
             self._process = None
+
+    def cpu_seconds(self) -> float:
+        """Return the CPU time of the running incarnation."""
+        return cpu_seconds(self._process.pid) if self._process else 0
+
+    def peak_bytes(self) -> int:
+        """Return the largest resident memory of the running incarnation."""
+        if not self._process:
+            return 0
+
+        status = Path(f"/proc/{self._process.pid}/status").read_text()
+        return 1024 * int(re.findall(r"VmHWM:\s+(\d+)", status)[0])
 
     def check_alive(self) -> None:
         """Raise an error if the server has exited by itself."""

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
+from daemons import cpu_seconds
 from throttle import Link, throttle
 
 QUOTA = 1_000_000
@@ -39,8 +40,7 @@ class Process:
 
     def cpu_seconds(self) -> float:
         """Return the user and system time so far."""
-        fields = Path(f"/proc/{self.child.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return cpu_seconds(self.child.pid)
 
     def resident_bytes(self) -> int:
         """Return the resident memory."""
