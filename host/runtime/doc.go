@@ -39,18 +39,20 @@
 //
 // Runs are isolated from each other. A module without _initialize gets a new instance for every
 // run. For a module with it, as languages with their own runtime produce, the sandbox takes a
-// snapshot of memory and globals after _initialize and restores it after each run. It does so
-// before the run returns, so pooled instances hold no user data. The snapshot cannot depend on the
-// caller, since _initialize sees neither arguments nor phase (see package hostcall); its gas, calls
-// and log count towards every run. An instance is discarded if its memory has grown or its run did
-// not return. Modules that could change state outside the snapshot (tables, segments, references)
-// are never pooled. [Module.Series] gives up the isolation between some runs of trusted code.
+// snapshot of memory and globals after _initialize, makes instances from that, and restores it after
+// each run. It does so before the run returns, so pooled instances hold no user data. On Linux it
+// rewrites only the pages that were written, and elsewhere all. A memory that has grown is cleared
+// and gets its old size again. The snapshot cannot depend on the caller, since _initialize sees
+// neither arguments nor phase (see package hostcall); its gas, calls and log count towards every
+// run. An instance is discarded if its run did not return. Modules that could change state outside
+// the snapshot (tables, segments, references) are never pooled. [Module.Series] gives up the
+// isolation between some runs of trusted code.
 //
 // # Caveats
 //
 // If the compiler miscompiles a module, the faulty native code runs in this process. Compiling in a
 // child process does not protect against that.
 //
-// Memory that a guest has grown is freed by Go's garbage collector, so a process can temporarily
-// exceed the memory limits of its guests.
+// Memory that a guest has grown may be freed only by Go's garbage collector, so a process can
+// temporarily exceed the memory limits of its guests.
 package runtime

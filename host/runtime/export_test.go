@@ -25,3 +25,6 @@ func (m *Module) MemoryAfter(ctx context.Context, slice uint64, run func(*Module
 	content, _ := memory.Read(0, memory.Size())
 	return content
 }
+
+// Untrack makes the runtime restore memories as it does on systems that report no written pages.
+func (r *Runtime) Untrack() { r.untracked = true }

@@ -67,7 +67,7 @@ func compare(
 	t *testing.T, seen map[string]runtime.Report, key, name string, got runtime.Report,
 ) {
 	t.Helper()
-	got.Restored, got.Err = false, nil
+	got.Restored, got.Initialized, got.Err = false, false, nil
 	want, ok := seen[key]
 	if !ok {
 		seen[key] = got

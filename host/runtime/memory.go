@@ -1,8 +1,13 @@
 package runtime
 
 import (
+	goruntime "runtime"
+
 	"github.com/tetratelabs/wazero/experimental"
 )
+
+// pageBytes is the unit in which a memory grows.
+const pageBytes = 64 << 10
 
 // doubledBytesMax is up to what size a memory that grows is given twice what it asks for;
 // beyond snapshotBytesMax, it is given all that it may have. The runtime would make room for each
@@ -16,15 +21,26 @@ const doubledBytesMax = 8 << 20
 type linearMemory struct {
 	bytes   []byte
 	maximum uint64
+	// image, if not nil, is mapped as the memory's first content.
+	image *image
+	// mapping is nil if the bytes are on Go's heap.
+	mapping *mapping
 }
 
-// newLinearMemory implements [experimental.MemoryAllocatorFunc].
-func newLinearMemory(_, maximum uint64) experimental.LinearMemory {
-	return &linearMemory{maximum: maximum}
+// Allocate implements [experimental.MemoryAllocator]. A further module gets the same bytes.
+func (m *linearMemory) Allocate(_, maximum uint64) experimental.LinearMemory {
+	m.maximum = maximum
+	if m.image != nil && m.bytes == nil {
+		m.mapping = m.image.newMapping(maximum)
+	}
+	if m.mapping != nil {
+		m.bytes = m.mapping.bytes
+	}
+	return m
 }
 
-// Reallocate implements [experimental.LinearMemory]. Bytes that are new are zero, since a
-// memory never shrinks.
+// Reallocate implements [experimental.LinearMemory]. Bytes that are new to a guest are zero, since
+// only a restored memory shrinks.
 func (m *linearMemory) Reallocate(size uint64) []byte {
 	if size > uint64(cap(m.bytes)) {
 		grown := make([]byte, size, m.room(size))
@@ -33,6 +49,17 @@ func (m *linearMemory) Reallocate(size uint64) []byte {
 	}
 	m.bytes = m.bytes[:size]
 	return m.bytes
+}
+
+// restore gives the memory the content of its snapshot, and zeros beyond that.
+func (m *linearMemory) restore(content []byte) error {
+	if m.mapping != nil {
+		return m.mapping.restore(len(m.bytes))
+	}
+
+	clear(m.bytes[copy(m.bytes, content):])
+	goruntime.KeepAlive(m.image) // It owns content.
+	return nil
 }
 
 // room is the capacity of a memory of that size.
@@ -50,6 +77,14 @@ func (m *linearMemory) room(size uint64) uint64 {
 	}
 }
 
-// Free implements [experimental.LinearMemory]. It leaves the bytes to the garbage collector,
-// since a guest may still run while its runtime is closed.
+// Free implements [experimental.LinearMemory]. It does nothing, since a guest may still run while
+// its runtime is closed.
 func (m *linearMemory) Free() {}
+
+// release frees a mapping. The garbage collector frees other bytes.
+func (m *linearMemory) release() {
+	if m.mapping != nil {
+		m.mapping.free()
+		m.mapping, m.bytes = nil, nil
+	}
+}

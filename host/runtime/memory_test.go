@@ -8,7 +8,7 @@ import (
 func TestLinearMemory(t *testing.T) {
 	const page, maximum = 1 << 16, 128 << 20
 	for _, start := range []uint64{page, 3 << 20, doubledBytesMax, 64 << 20, maximum} {
-		m := newLinearMemory(start, maximum)
+		m := new(linearMemory).Allocate(start, maximum)
 		b := m.Reallocate(start)
 		if uint64(len(b)) != start {
 			t.Fatalf("%d bytes are %d", start, len(b))

@@ -150,7 +150,8 @@ func TestInstancesThatAreNotKept(t *testing.T) {
 		"trap":     {initialized(nil, []byte{0}), false},
 		"gas":      {initialized(nil, endless), false},
 		"depth":    {initialized(nil, w.Call(1)), false},
-		"grown":    {initialized(nil, w.Cat(w.I32Const(1), []byte{0x40, 0}, drop)), false},
+		"grown":    {initialized(nil, w.Cat(w.I32Const(1), []byte{0x40, 0}, drop)), true},
+		"huge":     {initialized(nil, w.Cat(w.I32Const(1000), []byte{0x40, 0}, drop)), false},
 		"exit":     {withInitialize(exit, nil), false},
 		"dropped":  {initialized(nil, []byte{0xfc, 9, 0}, count, passive), false},
 		"reference": {

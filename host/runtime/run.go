@@ -189,7 +189,7 @@ func (m *Module) call(
 		c.gauge.grant = m.grant
 		err = c.enter(ctx, i, export)
 	}
-	report.Gas, report.Restored = c.gauge.used(), i.uses > 0
+	report.Gas, report.Restored, report.Initialized = c.gauge.used(), i.uses > 0, c.initialized
 	report.MemoryBytes = int64(i.memory.Size())
 	if m.series != nil {
 		m.series.broken, m.series.done = err != nil, m.series.done.After(c.run)
@@ -205,36 +205,61 @@ func (m *Module) call(
 // retire erases the data of an instance's runs, before the last of them returns. It pools the
 // instance if it is reusable and can be restored.
 func (m *Module) retire(ctx context.Context, e *entry, i *instance, reusable bool) {
-	if reusable && i.reset(e.program.snapshot.Load()) {
+	if reusable && i.reset(ctx, e.program) {
 		m.runtime.pool.put(e.program, i)
 	} else {
 		i.close(ctx)
 	}
 }
 
-// begin makes an instance, or takes one that waits in the pool. If there is an error, the
-// instance is nil or can only be closed.
+// begin returns an instance in which _initialize has run. If there is an error, the instance is nil
+// or can only be closed.
 func (m *Module) begin(ctx context.Context, e *entry, c *call) (*instance, error) {
 	if s := m.series; s != nil && s.instance != nil {
 		return s.resume(c), nil
 	}
-	p := e.program
+
 	// If its gas would not do for _initialize, the run has to fail there.
-	if s := p.snapshot.Load(); s != nil && s.gas <= c.gauge.allowance {
-		if i := m.runtime.pool.get(p); i != nil {
-			c.resume(i, s.gas, s.done)
-			return i, nil
+	p := e.program
+	s := p.snapshot.Load()
+	if s == nil || s.gas > c.gauge.allowance {
+		i, err := m.initialize(ctx, p, c)
+		if err != nil || !m.keepsSnapshot(p, c, i) {
+			return i, err
+		}
+
+		s = i.snapshot(c.gauge.base, c.done, !m.runtime.untracked)
+		i.close(ctx)
+		if p.snapshot.CompareAndSwap(nil, s) {
+			m.runtime.cache.grow(e, int64(len(s.memory)))
+		}
+		s = p.snapshot.Load()
+	}
+
+	i := m.runtime.pool.get(p)
+	if i == nil {
+		var err error
+		if i, err = p.spawn(ctx, s); err != nil {
+			c.gauge.stopped = c.gauge.look() // the runtime may be closed
+			return nil, err
 		}
 	}
+	c.resume(i, s.gas, s.done)
+	return i, nil
+}
+
+// initialize makes an instance from the module's data, and runs its _initialize, if it has one.
+func (m *Module) initialize(ctx context.Context, p *program, c *call) (*instance, error) {
 	i, err := p.instantiate(ctx)
 	if err != nil {
 		c.gauge.stopped = c.gauge.look() // the runtime may be closed
 		return nil, err
 	}
-	c.gauge.global = i.gas
+	c.gauge.global, c.initialized = i.gas, true
 	if !m.admitted.Initializes {
 		return i, nil
 	}
+
 	run := c.run
 	c.run = hostcall.NewInitialize(m.admitted.Digest, m.admitted.Manifest)
 	if err := c.enter(ctx, i, exportInitialize); err != nil {
@@ -243,19 +268,44 @@ func (m *Module) begin(ctx context.Context, e *entry, c *call) (*instance, error
 	if err := c.run.Err(); err != nil {
 		return i, err
 	}
+
 	done := c.run.Initialized()
 	c.gauge.rebase()
 	c.run = run
 	c.resume(i, c.gauge.base, done)
-	// The graph of a language Brain is recorded once, so its instance is not worth keeping.
-	once := run.Phase() == abi.PhaseInfer && m.admitted.Manifest.IsLanguage()
-	if p.pooled && !once && p.snapshot.Load() == nil && i.memory.Size() <= snapshotBytesMax {
-		s := i.snapshot(c.gauge.base, done)
-		if p.snapshot.CompareAndSwap(nil, s) {
-			m.runtime.cache.grow(e, int64(len(s.memory)))
-		}
-	}
 	return i, nil
+}
+
+// keepsSnapshot reports whether the state of a newly initialized instance is worth keeping.
+func (m *Module) keepsSnapshot(p *program, c *call, i *instance) bool {
+	// The graph of a language Brain is recorded once.
+	once := c.run.Phase() == abi.PhaseInfer && m.admitted.Manifest.IsLanguage()
+	return p.pooled && !once && m.runtime.config.PoolBytesMax > 0 &&
+		i.memory.Size() <= snapshotBytesMax
+}
+
+// Prepare runs _initialize unless the sandbox has a snapshot of its result, so that the next run
+// does not. That run reports any error.
+func (m *Module) Prepare(ctx context.Context) {
+	r := m.runtime
+	e, err := r.cache.acquire(ctx, m.admitted)
+	if err != nil {
+		return
+	}
+	defer r.cache.release(e)
+	if !e.program.pooled || e.program.snapshot.Load() != nil {
+		return
+	}
+
+	timeout, gas := m.limits(abi.PhaseEncode)
+	ctx, stop := context.WithTimeout(ctx, timeout)
+	defer stop()
+
+	run := hostcall.NewInitialize(m.admitted.Digest, m.admitted.Manifest)
+	c := &call{run: run, gauge: gauge{look: r.look(ctx), allowance: gas}}
+	if i, _ := m.begin(context.WithValue(ctx, callKey{}, c), e, c); i != nil {
+		i.close(ctx)
+	}
 }
 
 // call is what host functions need to know of the run that calls them.
@@ -267,6 +317,8 @@ type call struct {
 	deep bool
 	// done describes the instance's _initialize.
 	done hostcall.Initialized
+	// initialized is set if the run did not begin from a snapshot.
+	initialized bool
 	// planner is set for [Module.RunPlanner].
 	planner bool
 }

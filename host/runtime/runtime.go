@@ -52,7 +52,7 @@ type Config struct {
 	// CompileTimeout bounds the process of Compiler; 0 means [DefaultCompileTimeout].
 	CompileTimeout time.Duration
 	// PoolBytesMax bounds the memory of instances that wait for another run of their module;
-	// 0 means [DefaultPoolBytesMax], below 0 that every run has a new instance.
+	// 0 means [DefaultPoolBytesMax], below 0 that every run initializes a new instance.
 	PoolBytesMax int64
 	// Interpreter does without native code: a run takes three times as long if it mostly
 	// sets up, a hundred times in a tight loop. Where the compiler has no support for the
@@ -79,6 +79,9 @@ type Report struct {
 	// Restored says that the run began in an instance that had served another one, put back
 	// into the state after _initialize. The guest cannot tell.
 	Restored bool
+	// Initialized says that the run began with the module's data, and ran its _initialize if there is
+	// one. Other runs are only charged for that.
+	Initialized bool
 	// Log is the run's log, safe for a terminal; LogDropped counts the bytes that did not fit.
 	Log        string
 	LogDropped int
@@ -97,6 +100,8 @@ type Runtime struct {
 	close    func()
 	// itself says that the program of Config.Compiler is the one that runs here.
 	itself bool
+	// untracked makes every restore copy the whole memory. Tests set it.
+	untracked bool
 }
 
 // New creates a Runtime. It touches nothing but the cache directory.

@@ -70,7 +70,6 @@ func (m *Module) releaseShared(ctx context.Context) {
 
 // halfFull reports whether the instance's memory has grown to half of its limit.
 func (i *instance) halfFull() bool {
-	const pageBytes = 64 << 10
 	definition := i.memory.Definition()
 	limit, _ := definition.Max()
 	pages := i.memory.Size() / pageBytes
