@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"math"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -87,7 +86,7 @@ func (h languageHost) Padded(
 	// The time of encode is calibrated on a full context.
 	scaled := *b.language.pace
 	part := time.Duration(slots) * scaled.Encode.Guest / time.Duration(b.language.Graph.Context)
-	scaled.Encode.Guest, scaled.Encode.Again = part+encodeRoom, encodeRoom
+	scaled.Encode.Guest, scaled.Encode.Again, scaled.Encode.Warm = part+encodeRoom, encodeRoom, 0
 
 	of := series{phase: abi.PhaseEncode, count: messages}
 	b.paced(ctx, &scaled, of, func(s *share) { runs(s.encodeMessage) })
@@ -96,9 +95,7 @@ func (h languageHost) Padded(
 func (h languageHost) Unpadded() language.Encoder { return h.brain.unpaced().encodeMessage }
 
 // unpaced returns a share with only the sandbox's own limits, for runs that no node can time.
-func (b *Brain) unpaced() *share {
-	return &share{brain: b, module: b.sandbox, each: math.MaxInt64, left: math.MaxInt64}
-}
+func (b *Brain) unpaced() *share { return b.unlimitedShare(b.sandbox) }
 
 // encodeMessage is a [language.Encoder].
 func (s *share) encodeMessage(

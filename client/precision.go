@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -254,7 +253,7 @@ func (s *share) decoder(ctx context.Context, enc *encoded, e evidence) *stated.D
 		Manifest: s.brain.manifest, Args: enc.args, Recipe: e.recipe,
 		Run: func(values scores) (Answer, error) { return s.decode(ctx, enc, values, nil) },
 		ErrorRun: func(values scores, radii map[string]float64) (errs Answer, err error) {
-			err = s.runWithin(cmp.Or(s.eachErrorRun, s.each), func(m *runtime.Module) (err error) {
+			err = s.runWithin(s.errorRun, func(m *runtime.Module) (err error) {
 				errs, err = m.WithRequest(enc.parsed).RunErrors(ctx, enc.args, values, radii)
 				return err
 			})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -160,5 +159,5 @@ func (m *CommittedModel) decodeQuote(
 
 // newShare returns a share without a budget. The caller must end the series of its module.
 func (m *CommittedModel) newShare() *share {
-	return &share{brain: m.brain, module: m.guest(), each: math.MaxInt64, left: math.MaxInt64}
+	return m.brain.unlimitedShare(m.guest())
 }

@@ -49,6 +49,8 @@ func (b *Brain) DecodeScores(ctx context.Context, request string, scores codec.S
 // SeriesGas returns the gas of ten runs, for a guest that needs 1,000 at first and then 1.
 func (b *Brain) SeriesGas(ctx context.Context) (gas uint64) {
 	p := &pace{Encode: budget{Gas: 1000, GasAgain: 1}}
-	b.paced(ctx, p, series{phase: abi.PhaseEncode, count: 10}, func(s *share) { gas = s.left })
+	b.paced(ctx, p, series{phase: abi.PhaseEncode, count: 10}, func(s *share) {
+		gas = 10 * s.ordinary.own
+	})
 	return gas
 }

@@ -28,9 +28,9 @@ import (
 //     A run that overruns the time is not stopped: see padding.go.
 //
 // The runs for one task share a budget, so a node sees only when the last one ends. The first run
-// contributes the budget of a single run and each further one a smaller amount. Once the shared gas
-// is exhausted, the module is not called for the remaining requests. In a [Session] each run has
-// its own gas instead, because the requests may be those of different callers.
+// contributes the budget of a single run and each further one a smaller amount. A run can use its
+// own gas and what earlier ones have left, but never that of later ones. In a [Session] each run
+// has the gas of a single run instead, because the requests may be those of different callers.
 
 const (
 	// encodeRoom and decodeRoom are added to twice the calibrated time, and requestRoom is added to
@@ -40,6 +40,8 @@ const (
 	requestRoom            = 100 * time.Nanosecond
 	// againRoom is the same for each further run of a shared budget.
 	againRoom = time.Millisecond
+	// After roomyRuns, tableRoom replaces againRoom: the spare time of many runs adds up.
+	roomyRuns = 8
 	// endingRoom covers the cleanup after a guest is stopped.
 	endingRoom = time.Millisecond
 	// gasFactor multiplies the calibrated gas. It is far above the factor for time, because too
@@ -48,6 +50,10 @@ const (
 	// gasPerNanosecond converts room and [OpenOptions.GuestTime] to gas. It is a constant, about the
 	// speed of simple code on a fast CPU.
 	gasPerNanosecond = 4
+	// restoredBytesPerGas converts the restoring of a memory to gas, for clocks that count only that.
+	restoredBytesPerGas = 8
+	// Further runs are measured againRuns times, or until they have used againGas.
+	againRuns, againGas = 16, 1 << 24
 )
 
 // errGasLimit stops a guest that exceeds the gas of its budget.
@@ -66,6 +72,8 @@ type pace struct {
 	Errors budget `json:"errors,omitzero"`
 	// Shared means that the runs of a series share an instance: see timing_table.go.
 	Shared bool `json:"shared,omitempty"`
+	// Prepared means that the budgets leave out _initialize, whose result the sandbox keeps.
+	Prepared bool `json:"prepared,omitempty"`
 
 	// guest is the module that the budgets are for, if that is not [Brain.sandbox].
 	guest *runtime.Module
@@ -78,8 +86,8 @@ type budget struct {
 	Around time.Duration `json:"around"`
 	// Again is the time that each further run adds to a shared budget.
 	Again time.Duration `json:"again"`
-	// Warm replaces all of those for each run in an instance that earlier series have used, if it is
-	// not 0: see [warmPool].
+	// Warm, if it is not 0, replaces Again in a long series. It replaces all of those in an instance
+	// that earlier series have used: see [warmPool].
 	Warm time.Duration `json:"warm,omitempty"`
 	// Gas is the limit of one run, without _initialize. It is 0 in the files of earlier releases.
 	Gas uint64 `json:"gas"`
@@ -109,14 +117,40 @@ type share struct {
 	// module runs the guest. If shared is set, it has one instance, whose _initialize ran only once.
 	module *runtime.Module
 	shared bool
-	// each is the limit of one run, and left what remains for all of them.
-	each, left uint64
-	// eachErrorRun replaces each for an error run, if it is not 0.
-	eachErrorRun uint64
-	// charged is the gas of all runs so far, _initialize included.
+	// ordinary and errorRun have the gas of the two kinds of runs.
+	ordinary, errorRun allowance
+	// left is the gas that the runs so far have left.
+	left uint64
+	// charged is the work of all runs so far, as gas.
 	charged uint64
 	// restart, if not nil, replaces a shared instance that was stopped.
 	restart func()
+}
+
+// An allowance is the gas of one kind of run. Each adds own to the gas of its series, and then
+// takes at most most.
+type allowance struct{ own, most uint64 }
+
+// unlimitedShare returns a share with only the sandbox's own limits.
+func (b *Brain) unlimitedShare(module *runtime.Module) *share {
+	all := allowance{most: math.MaxInt64}
+	return &share{brain: b, module: module, ordinary: all, errorRun: all, left: math.MaxInt64}
+}
+
+// newShare returns the gas of a series. If the runs are isolated, each can take its most.
+func (b *Brain) newShare(p *pace, limit budget, isolated bool) *share {
+	errorRun := cmp.Or(p.Errors, limit)
+	s := &share{
+		brain: b, module: cmp.Or(p.guest, b.sandbox), shared: p.Shared,
+		ordinary: allowance{limit.GasAgain, limit.Gas},
+		errorRun: allowance{errorRun.GasAgain, errorRun.Gas},
+		left:     limit.Gas - min(limit.Gas, limit.GasAgain),
+	}
+
+	if isolated {
+		s.ordinary.own, s.errorRun.own = s.ordinary.most, s.errorRun.most
+	}
+	return s
 }
 
 // paced calls runs and returns when the padded time of the series is over.
@@ -129,12 +163,6 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	total := limit.Guest + limit.Around + time.Duration(further)*limit.Again
 	total += time.Duration(of.extra) * max(limit.Again-againRoom, 0)
 	total += time.Duration(of.errorRuns) * max(p.Errors.Again-againRoom, 0)
-	guest := cmp.Or(p.guest, b.sandbox)
-	s := &share{
-		brain: b, module: guest, shared: p.Shared, each: limit.Gas, eachErrorRun: p.Errors.Gas,
-		left: limit.Gas + uint64(further+of.extra)*limit.GasAgain +
-			uint64(of.errorRuns)*p.Errors.GasAgain,
-	}
 	name := b.paddingName(of)
 	if p.Shared && of.count == 1 { // Its level must not multiply the larger budget of a new instance.
 		name += "-shared"
@@ -142,12 +170,17 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	pool, _ := ctx.Value(warmPoolKey{}).(*warmPool)
 
 	// With shared gas, a hostile guest could make one row fail because of the values of another.
-	if pool != nil && pool.isolated || b.OnlyGarbles() {
-		s.left = uint64(of.count+of.extra)*s.each + uint64(of.errorRuns)*s.eachErrorRun
-		s.restart = func() {
-			s.module.EndSeries(ctx)
-			s.module = guest.BeginSeries()
-		}
+	s := b.newShare(p, limit, pool != nil && pool.isolated || b.OnlyGarbles())
+	guest := s.module
+	s.restart = func() {
+		s.module.EndSeries(ctx)
+		s.module = guest.BeginSeries()
+		s.left += limit.Gas // A first run does more work.
+	}
+
+	// _initialize sees no request, so its time need not be padded.
+	if p.Prepared {
+		guest.Prepare(ctx)
 	}
 	level := b.client.loadPadding(name).level()
 
@@ -158,13 +191,14 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 		var warm bool
 		if s.module, warm = pool.get(guest, of.phase); warm && limit.Warm > 0 {
 			total = b.warmRoomFor(of) + time.Duration(of.count)*limit.Warm
-		} else if limit.Warm > 0 && limit.Warm < limit.Again {
+		} else {
 			// The first runs warm the instance, as they do in calibration.
-			total -= time.Duration(max(0, of.count-tableRuns)) * (limit.Again - limit.Warm)
+			total -= limit.savedAfter(tableRuns, of.count)
 		}
 		runs(s)
 		pool.put(ctx, guest, of.phase, s.module)
 	} else {
+		total -= limit.savedAfter(roomyRuns, of.count)
 		runs(s)
 	}
 	total += of.other
@@ -176,35 +210,54 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	b.client.advancePadding(name, needed)
 }
 
-// run calls run with a module that is stopped at the gas limit.
-func (s *share) run(run func(*runtime.Module) error) error {
-	return s.runWithin(s.each, run)
+// savedAfter returns how much shorter a series is if Warm replaces Again after its first runs.
+func (l *budget) savedAfter(first, runs int) time.Duration {
+	if l.Warm == 0 {
+		return 0
+	}
+	return time.Duration(max(0, runs-first)) * max(0, l.Again-l.Warm)
 }
 
-// runWithin is like run, with another limit for a single run.
-func (s *share) runWithin(each uint64, run func(*runtime.Module) error) error {
-	limit := min(each, s.left)
-	if limit == 0 {
-		return s.exceeded(each)
-	}
+// run calls run with a module that is stopped at the gas limit.
+func (s *share) run(run func(*runtime.Module) error) error {
+	return s.runWithin(s.ordinary, run)
+}
+
+// runWithin is like run, with another allowance.
+func (s *share) runWithin(gas allowance, run func(*runtime.Module) error) error {
 	if s.restart != nil && s.shared && !s.module.InSeries() {
 		s.restart()
 	}
+
+	s.left += gas.own
+	limit := min(gas.most, s.left)
+
 	// began is the gas at the first check, when _initialize is over.
 	began := uint64(math.MaxUint64)
-	return run(s.module.Supervised(func(gas uint64) (uint64, error) {
-		began = min(began, gas)
-		if gas-began >= limit {
-			return 0, s.exceeded(each)
+	return run(s.module.Supervised(func(used uint64) (uint64, error) {
+		began = min(began, used)
+		if used-began >= limit {
+			return 0, s.exceeded(gas.most)
 		}
-		return limit - (gas - began), nil
+		return limit - (used - began), nil
 	}).Observed(func(r runtime.Report) {
-		used := r.Gas - min(began, r.Gas)
-		if s.charged += used; !s.shared || s.charged == used {
-			s.charged += r.Gas - used
-		}
-		s.left -= min(limit, used)
+		initGas := min(began, r.Gas)
+		s.charged += workOf(r, initGas, s.shared && s.charged > 0)
+		s.left -= min(limit, r.Gas-initGas)
 	}))
+}
+
+// workOf returns the work of a run as gas. The gas of _initialize counts only if that has run. A
+// restore takes its place, unless the run continues in the instance of another.
+func workOf(r runtime.Report, initGas uint64, continues bool) uint64 {
+	switch {
+	case r.Initialized:
+		return r.Gas
+	case continues:
+		return r.Gas - initGas
+	default:
+		return r.Gas - initGas + min(initGas, uint64(r.MemoryBytes)/restoredBytesPerGas)
+	}
 }
 
 // exceeded returns the error of a run that lacks gas.
@@ -220,7 +273,8 @@ func (s *share) exceeded(each uint64) error {
 
 // paceOf returns the budgets for public arguments.
 func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
-	p, err := b.dailyPace(b.paceName(args)+".pace", func() (*pace, error) {
+	// Earlier releases may use the same store, and need larger budgets.
+	p, err := b.dailyPace(b.paceName(args)+"-2.pace", func() (*pace, error) {
 		p := new(pace)
 		return p, b.calibrate(ctx, args, p)
 	})
@@ -229,7 +283,7 @@ func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
 	}
 	if t := b.guestTime; t > 0 {
 		for _, limit := range []*budget{&p.Encode, &p.Decode, &p.Errors} {
-			limit.Guest, limit.Again = t, t+limit.Around
+			limit.Guest, limit.Again, limit.Warm = t, t+limit.Around, 0
 			limit.Gas, limit.GasAgain = gasFor(t), gasFor(t)
 		}
 	}
@@ -280,15 +334,23 @@ func (b *Brain) cachedPace(name string) (*pace, error) {
 	return p, json.Unmarshal(text, p)
 }
 
-// calibrate raises the budgets to cover runs on long synthetic requests and on results of zero. It
-// ignores the module's results, but fails if a run was interrupted: the gas of such a run depends
+// calibrate raises the budgets to cover runs on long synthetic requests and on synthetic results. It
+// ignores the module's answers, but fails if a run was interrupted: the gas of such a run depends
 // on the load.
 func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 	var c calibration
 	decodeZeros := b.zeroDecoder(ctx, args)
 	decode := func(m *runtime.Module) { c.note(decodeZeros(m)) }
-	b.measure(decode, 0) // a module's first run does work that later ones skip
+	decode(b.sandbox) // a module's first run does work that later ones skip
+	decode(b.sandbox.Observed(func(r runtime.Report) { p.Prepared = !r.Initialized }))
 	p.Decode.cover(b.measure(decode, decodeRoom))
+
+	// Zeros may take a shortcut, for which the later runs of a table have no room.
+	req, _, _ := b.syntheticRequest(args, numberedWords) // Its error is reported below.
+	values := b.syntheticValues(args)
+	p.Decode.cover(b.measure(func(m *runtime.Module) {
+		c.note(m.WithRequest(req).RunDecode(ctx, args, values))
+	}, decodeRoom))
 	if b.manifest.Answer.Errors != "" {
 		b.calibrateErrors(ctx, args, p, c.note)
 	}
@@ -384,12 +446,21 @@ func (b *Brain) measure(run func(*runtime.Module), room time.Duration) budget {
 		}
 		return math.MaxUint64, nil
 	}).Observed(func(r runtime.Report) { ended = work.Spent(r.Gas) }))
-	again, gas := b.client.conn.Effort(), uint64(0)
-	run(b.sandbox.Observed(func(r runtime.Report) { gas = r.Gas }))
+
+	var gas, worked uint64
+	again, runs := b.client.conn.Effort(), time.Duration(0)
+	for ; runs < againRuns && worked < againGas; runs++ {
+		run(b.sandbox.Observed(func(r runtime.Report) {
+			gas = r.Gas
+			worked += workOf(r, min(gas, initGas), false)
+		}))
+	}
+
+	each := 2 * again.Spent(worked) / runs
 	guestGas := gasFactor * (gas - min(gas, initGas))
 	return budget{
 		Guest: 2*(ended-began) + room, Around: began*3/2 + endingRoom,
-		Again: 2*again.Spent(gas) + againRoom,
-		Gas:   guestGas + gasFor(room), GasAgain: guestGas + gasFor(againRoom),
+		Again: each + againRoom, Warm: each + tableRoom,
+		Gas: guestGas + gasFor(room), GasAgain: guestGas + gasFor(againRoom),
 	}
 }

@@ -137,7 +137,7 @@ func checkSpareGas(t *testing.T, b *Brain, chosen []abi.Arg) {
 	}
 	// The module may reject a request; only its gas matters.
 	check := func(limit budget, what string, run func(*runtime.Module) error) {
-		s := &share{brain: b, module: b.sandbox, each: limit.Gas, left: limit.Gas}
+		s := &share{brain: b, module: b.sandbox, ordinary: allowance{most: limit.Gas}, left: limit.Gas}
 		err := s.run(run)
 		if used := limit.Gas - s.left; used > limit.GasAgain/2 {
 			t.Errorf("%s %.40q: %d of %d units (%v)", args, what, used, limit.GasAgain, err)

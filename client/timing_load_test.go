@@ -58,8 +58,8 @@ func TestRefusalIgnoresLoad(t *testing.T) {
 		many  []bool
 	}{
 		"within the limit":        {300_000, true, []bool{true, true, true, true}},
-		"beyond the shared limit": {3_600_000, true, []bool{true, true, false, false}},
-		"beyond the limit":        {30_000_000, false, []bool{true, false, false, false}},
+		"beyond the shared limit": {3_600_000, true, []bool{true, true, false, true}},
+		"beyond the limit":        {30_000_000, false, []bool{true, false, false, true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := spinning(t, c.loops)

@@ -66,7 +66,7 @@ func (b *Brain) budgetsFor(
 	name := b.planName(planKey{args: args.String()}) + "-" + guest.Digest().Short() + ".table"
 	p, err := b.dailyPace(name, func() (*pace, error) {
 		p := &pace{Encode: d.pace.Encode.firstOfTable(), Decode: d.pace.Decode.firstOfTable()}
-		p.Shared, p.guest = true, guest
+		p.Shared, p.Prepared, p.guest = true, d.pace.Prepared, guest
 		return p, b.calibrateTable(ctx, d, args, p)
 	})
 	if err != nil {

@@ -117,13 +117,10 @@ func (b *Brain) withoutOptional(req *hostcall.Request) (*hostcall.Request, error
 	return b.requestForm().schema.Request(values)
 }
 
-// syntheticScores returns scores that take no shortcut in decode, as zeros can, and the evidence
-// for which finding their precision takes longest.
-func (b *Brain) syntheticScores(args abi.Args) (scores, evidence) {
-	values, bounds := make(scores), make(map[string]float64)
-	n := 0.0
+// syntheticValues returns scores that take no shortcut in decode, as zeros can.
+func (b *Brain) syntheticValues(args abi.Args) scores {
+	values, n := make(scores), 0.0
 	for _, o := range b.manifest.OutputsFor(args) {
-		bounds[o.Name] = calibrationError
 		for range o.Length {
 			n++
 			values[o.Name] = append(values[o.Name], 0.25+0.5/n)
@@ -132,6 +129,16 @@ func (b *Brain) syntheticScores(args abi.Args) (scores, evidence) {
 
 	if in, ok := b.manifest.DecodedInput(); ok {
 		values[in.Name] = slices.Repeat([]float64{0.5}, in.Length)
+	}
+	return values
+}
+
+// syntheticScores returns such scores, and the evidence for which finding their precision takes
+// longest.
+func (b *Brain) syntheticScores(args abi.Args) (scores, evidence) {
+	values, bounds := b.syntheticValues(args), make(map[string]float64)
+	for _, o := range b.manifest.OutputsFor(args) {
+		bounds[o.Name] = calibrationError
 	}
 
 	if b.sealed != nil {
@@ -149,7 +156,8 @@ func (b *Brain) measureShared(
 	defer goruntime.UnlockOSThread()
 
 	guest.Series(ctx, func(m *runtime.Module) {
-		s := &share{brain: b, module: m, shared: true, each: math.MaxInt64, left: math.MaxInt64}
+		s := b.unlimitedShare(m)
+		s.shared = true
 		row(s) // it parses the recipe
 
 		work, before, runs := b.client.conn.Effort(), s.charged, 0

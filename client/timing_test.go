@@ -110,7 +110,7 @@ func TestNodeSeesNothingOfAGuest(t *testing.T) {
 }
 
 // TestNodeSeesNothingOfAGuestAmongMany: the same holds for requests that share a task, whose runs
-// share a budget. A module that uses it up for some of them has none for the others.
+// share a budget. A module that never ends for some of them still answers the others.
 func TestNodeSeesNothingOfAGuestAmongMany(t *testing.T) {
 	const two, three = "four fives four fives four", "four fives apple seven four"
 	node := startNode(t)
@@ -122,7 +122,7 @@ func TestNodeSeesNothingOfAGuestAmongMany(t *testing.T) {
 		answers        int
 	}{
 		{"encode-is-slow", ifFive(slow(300_000)), nil, three, 5},
-		{"encode-never-ends", ifFive([]byte(opLoopForever)), nil, three, 1},
+		{"encode-never-ends", ifFive([]byte(opLoopForever)), nil, three, 2},
 		{"encode-traps", ifFive([]byte(opUnreachable)), nil, three, 2},
 		{"decode-never-ends", ifFive(large), ifLarge([]byte(opLoopForever)), two, 3},
 		{"decode-traps", ifFive(large), ifLarge([]byte(opUnreachable)), three, 2},
@@ -147,9 +147,9 @@ func TestNodeSeesNothingOfAGuestAmongMany(t *testing.T) {
 	}
 }
 
-// TestSpareGasShowsOnlyAMultiple: the runs that find the precision bring spare gas, but no spare
-// time. Endless runs of decode can spend it and overrun, which costs no other request its answer.
-func TestSpareGasShowsOnlyAMultiple(t *testing.T) {
+// TestEndlessDecodeFailsAlone: the runs that find the precision bring spare gas, but no spare time,
+// so endless runs of decode must not get it.
+func TestEndlessDecodeFailsAlone(t *testing.T) {
 	node := startNode(t)
 	m := hosttest.SquareManifest("endless")
 	large := then(put(atX, 0, atNumbers+8*7, 1), opDrop)
@@ -179,7 +179,7 @@ func TestSpareGasShowsOnlyAMultiple(t *testing.T) {
 	}
 
 	usual := decodeTime("four nine four nine four", 5)
-	if got := decodeTime("four fives apple seven four", 2); got != 2*usual {
+	if got := decodeTime("four fives apple seven four", 2); got != usual {
 		t.Errorf("decode takes %v, and usually %v", got, usual)
 	}
 }
