@@ -133,4 +133,6 @@ const (
 	VectorAnswers = 9
 	// Diagonals allows the host function "diagonals" in parameter sets without bootstrapping.
 	Diagonals = 9
+	// CancelledProofs lets a client cancel the proof that it has stopped waiting for.
+	CancelledProofs = 9
 )

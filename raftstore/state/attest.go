@@ -191,10 +191,28 @@ func (c *call) endAttestation(t Task, state AttestState) {
 	case AttestRejected:
 		c.totals.Rejected++
 	case AttestFailed:
-		c.totals.Failed++
+		if !t.Cancelled() {
+			c.totals.Failed++
+		}
 	case AttestNone, AttestPending, AttestProved:
 	}
 	c.putTask(t)
+}
+
+// mayCancelProof reports whether a task is one whose proof may be cancelled. A priced task is not,
+// because its client would keep the result and get the price back. The proof of a detached or
+// deferred one is collected later.
+func (s *State) mayCancelProof(t *Task) bool {
+	return s.level >= level.CancelledProofs && t.Charge.Price == 0 && !t.Detached && !t.ProofLater
+}
+
+// cancelProof ends the pending attestation of a copied task. The result stays and its work is
+// booked, because the client may have read it. The prover's record does not change.
+func (c *call) cancelProof(t Task) {
+	c.noteFor(t.Client, "cancel_task", "task", t.ID)
+
+	t.Attestation.Failure = Failure{Code: FailureCancelled, Message: "the proof was cancelled"}
+	c.endAttestation(t, AttestFailed)
 }
 
 // expireProof handles the timeout of a rerun, a proof or the verdicts on a copied task that has a

@@ -29,7 +29,8 @@ func (s *State) checkAttestation(t *Task) error {
 		(!a.Bundle.IsZero() && !a.Reported) || slices.Contains(a.Rejected, a.Bundle) ||
 		(a.Bundle.IsZero() && len(a.Verdicts)+len(a.Timings) > 0):
 		return broken("the attestation of task %s is %s with an invalid proof", t.ID, a.State)
-	case a.Failure.Code > FailureNotTaken || (judged && a.Failure != Failure{}) ||
+	case a.Failure.Code > FailureCancelled || (judged && a.Failure != Failure{}) ||
+		(a.Failure.Code == FailureCancelled && (a.State != AttestFailed || !s.mayCancelProof(t))) ||
 		(a.State == AttestFailed && a.Failure.Code == 0):
 		return broken("the attestation of task %s is %s with an invalid failure", t.ID, a.State)
 	}

@@ -191,7 +191,7 @@ func impossibleProofs() changes {
 		"proof of no report":  func(s tables) { s.proof("a2").Reported = false },
 		"rejected before":     func(s tables) { s.proof("a3").Bundle = s.proof("a3").Rejected[0] },
 		"timings of no proof": func(s tables) { s.proof("a1").Timings = s.proof("a3").Timings },
-		"unknown failure":     func(s tables) { s.proof("a5").Failure.Code = FailureNotTaken + 1 },
+		"unknown failure":     func(s tables) { s.proof("a5").Failure.Code = FailureCancelled + 1 },
 		"settled and failed":  func(s tables) { s.proof("a2").Failure.Code = FailureEngine },
 		"failed for nothing":  func(s tables) { s.proof("a4").Failure = Failure{} },
 		"output":              func(s tables) { s.proof("a3").Rerun.Outputs[0].Name = "a/b" },

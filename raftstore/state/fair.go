@@ -12,6 +12,9 @@ type LeaseFilter struct {
 	Node abi.Address
 	// NoProofs leaves out the tasks whose proof the node would owe.
 	NoProofs bool
+	// Newcomers exempts from NoProofs the next task of each client that has none running or being
+	// proved.
+	Newcomers bool
 	// Leave, if not nil, says which tasks the node leaves to others. It must not change them.
 	Leave func(t *Task) bool
 }
@@ -26,7 +29,7 @@ func (v *View) LeasableTasks(f LeaseFilter, limit int) []Task {
 	if !ok || !node.Miner || len(v.s.leases[f.Node]) >= LeasesPerNodeMax {
 		return nil
 	}
-	o := offer{s: v.s, node: node, noProofs: f.NoProofs, leave: f.Leave}
+	o := offer{LeaseFilter: f, s: v.s, node: node}
 	var h turnHeap
 	for client, tasks := range v.s.waiting {
 		x := turn{number: v.s.busy[client], served: v.s.served[client], rest: tasks}
@@ -51,18 +54,21 @@ func (v *View) LeasableTasks(f LeaseFilter, limit int) []Task {
 // offer decides which tasks of the queue a node may have. It looks for a seat once at each
 // Brain.
 type offer struct {
-	s        *State
-	node     *Node
-	noProofs bool
-	leave    func(t *Task) bool
+	LeaseFilter
+
+	s    *State
+	node *Node
 	// seats says by slot whether there is a seat: 0 unknown, 1 yes, 2 no.
 	seats [abi.BrainsMax + 1]uint8
 }
 
 // next finds the next task of a client that the node may have.
 func (o *offer) next(x *turn) bool {
+	proves := !o.NoProofs || o.Newcomers && x.number == 0
+
 	for i, r := range x.rest {
-		if t := o.s.tasks[r.id]; o.fits(t) {
+		t := o.s.tasks[r.id]
+		if (proves || !t.owes()) && o.fits(t) {
 			x.task, x.rest = t, x.rest[i+1:]
 			return true
 		}
@@ -71,8 +77,7 @@ func (o *offer) next(x *turn) bool {
 }
 
 func (o *offer) fits(t *Task) bool {
-	if (o.noProofs && t.owes()) || !InRegions(t.Regions, o.node.Region) ||
-		(o.leave != nil && o.leave(t)) {
+	if !InRegions(t.Regions, o.node.Region) || (o.Leave != nil && o.Leave(t)) {
 		return false
 	}
 	if o.seats[t.Brain] == 0 {

@@ -76,7 +76,7 @@ func TestNumbersAreThoseOfTheLog(t *testing.T) {
 	if n := len(raftlogv1.BlobKind_name); n != int(BlobMembers)+1 {
 		t.Errorf("the log has %d kinds", n)
 	}
-	if n := len(raftlogv1.FailureCode_name); n != int(FailureNotTaken)+1 {
+	if n := len(raftlogv1.FailureCode_name); n != int(FailureCancelled)+1 {
 		t.Errorf("the log has %d failures", n)
 	}
 	for k := SetupDevelopment; k <= SetupOperator; k++ {

@@ -330,8 +330,8 @@ func (c *call) findTask(id []byte) (*Task, *Error) {
 	return t, nil
 }
 
-// cancelTask ends a task that has no result. Its node learns it when its fence is
-// refused.
+// cancelTask ends a task that has no result, or the attestation of one whose proof may be
+// cancelled.
 func (c *call) cancelTask(m *raftlogv1.CancelTask) *Error {
 	t, err := c.findTask(m.GetTaskId())
 	if err != nil {
@@ -340,8 +340,12 @@ func (c *call) cancelTask(m *raftlogv1.CancelTask) *Error {
 	if err := c.needSelfOrAdmin(t.Client); err != nil {
 		return err
 	}
-	if t.State == TaskCancelled {
+	if t.Cancelled() {
 		c.resp.Task, c.resp.Brain, c.resp.Existing = t.ID, t.Brain, true
+		return nil
+	}
+	if t.Attestation.State == AttestPending && c.mayCancelProof(t) {
+		c.cancelProof(*t)
 		return nil
 	}
 	if t.State.Ended() {

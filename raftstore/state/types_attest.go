@@ -73,7 +73,8 @@ const (
 	AttestSettled AttestState = 4
 	// AttestRejected means that a quorum rejected the last proof that was allowed.
 	AttestRejected AttestState = 5
-	// AttestFailed means that no proof was made, or too few verdicts came in time.
+	// AttestFailed means that no proof was made, perhaps because it was cancelled, or that too few
+	// verdicts came in time.
 	AttestFailed AttestState = 6
 )
 
@@ -272,7 +273,7 @@ func (k *Conduct) clone() Conduct {
 
 // Totals count the outcomes of the cluster's attestations since it began; they outlive the tasks.
 type Totals struct {
-	// Settled, Rejected and Failed count the attestations by final state.
+	// Settled, Rejected and Failed count the attestations by final state, except cancelled ones.
 	Settled  uint64
 	Rejected uint64
 	Failed   uint64

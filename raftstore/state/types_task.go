@@ -65,6 +65,8 @@ const (
 	FailureAttempts FailureCode = 9
 	// FailureNotTaken means that no node took the task in time.
 	FailureNotTaken FailureCode = 10
+	// FailureCancelled means that the proof of a result was cancelled.
+	FailureCancelled FailureCode = 11
 )
 
 // String returns the failure's stable name.
@@ -75,8 +77,9 @@ func (f FailureCode) String() string {
 		FailureBlob: "blob_unavailable", FailureEngine: "engine_failed",
 		FailureResource: "resource_exhausted", FailureInternal: "internal",
 		FailureAttempts: "attempts_exhausted", FailureNotTaken: "not_taken",
+		FailureCancelled: "cancelled",
 	}
-	if f >= FailureGuest && f <= FailureNotTaken {
+	if f >= FailureGuest && f <= FailureCancelled {
 		return words[f]
 	}
 	return fmt.Sprintf("failure_%d", uint8(f))
@@ -189,6 +192,12 @@ type Task struct {
 
 // Open reports whether the task or its attestation is still in progress.
 func (t *Task) Open() bool { return !t.State.Ended() || t.Attestation.Open() }
+
+// Cancelled reports whether the task or its proof was cancelled. Such a task is closed, and no
+// client waits for it.
+func (t *Task) Cancelled() bool {
+	return t.State == TaskCancelled || t.Attestation.Failure.Code == FailureCancelled
+}
 
 // Leasable reports whether the task waits for a node: for its first result, or for another
 // run with its proof.

@@ -6,8 +6,9 @@ import "github.com/cerberus-host/cerberus/abi"
 const proofSpanMS = 60_000
 
 // ProofWait estimates the milliseconds until a task's proof is ready, by applying the latest
-// proving times to this proof and to those ahead of it. It is 0 if that is not known, and for a
-// task without a proof or whose client does not wait for it.
+// proving times to this proof and to those ahead of it. Clients take turns, so each has at most one
+// more proof ahead than the task's client. It is 0 if the time is not known, and for a task without
+// a proof or whose client does not wait for it.
 func (v *View) ProofWait(t *Task) int64 {
 	a := &t.Attestation
 	if !a.OfProof() || t.ProofLater || a.State > AttestPending || (t.State.Ended() && !t.Open()) {
@@ -17,18 +18,36 @@ func (v *View) ProofWait(t *Task) int64 {
 	if took[t.Plan] == 0 {
 		return 0
 	}
+	ahead := v.proofsAhead(t)
+	turns := len(ahead[t.Client]) + 1
+
 	total := took[t.Plan]
-	for _, list := range []taskList{v.s.queue, v.s.running, v.s.proving} {
+	for _, plans := range ahead {
+		for _, plan := range plans[:min(len(plans), turns)] {
+			total += took[plan]
+		}
+	}
+	return max(took[t.Plan], total/atOnce)
+}
+
+// proofsAhead returns, for each client, the Plans of the awaited proofs of tasks that were
+// submitted before t.
+func (v *View) proofsAhead(t *Task) map[abi.Address][]abi.Digest {
+	ahead := map[abi.Address][]abi.Digest{}
+
+	for _, list := range []taskList{v.s.proving, v.s.running, v.s.queue} {
 		for _, r := range list {
 			if r.submit >= t.SubmitIndex {
 				break
 			}
-			if x := v.s.tasks[r.id]; x.Attestation.OfProof() && !x.ProofLater {
-				total += took[x.Plan]
+
+			x := v.s.tasks[r.id]
+			if x.Attestation.OfProof() && !x.ProofLater {
+				ahead[x.Client] = append(ahead[x.Client], x.Plan)
 			}
 		}
 	}
-	return max(took[t.Plan], total/atOnce)
+	return ahead
 }
 
 // proofTimes returns how long the latest proof of each Plan took, in milliseconds, and how many are

@@ -41,4 +41,7 @@ func TestProofWait(t *testing.T) {
 	} {
 		told(task, want)
 	}
+
+	x.must("submit by=eve task=other module=m1 input=in-any proof=yes")
+	told("other", 990) // It waits for one of Dora's, which another node makes.
 }

@@ -21,7 +21,7 @@ func reasonRow(word string) (api.ReasonRow, bool) {
 }
 
 func TestEveryFailureOfTheStateIsAReason(t *testing.T) {
-	for f := state.FailureGuest; f <= state.FailureNotTaken; f++ {
+	for f := state.FailureGuest; f <= state.FailureCancelled; f++ {
 		if _, ok := reasonRow(f.String()); !ok {
 			t.Errorf("failure %s is no reason", f)
 		}

@@ -47,6 +47,8 @@ const (
 	FailureCode_FAILURE_CODE_ATTEMPTS FailureCode = 9
 	// No node took the task in time. Set by the state machine only, from level 1 on.
 	FailureCode_FAILURE_CODE_NOT_TAKEN FailureCode = 10
+	// The proof of a result was cancelled. Set by the state machine only, from level 9 on.
+	FailureCode_FAILURE_CODE_CANCELLED FailureCode = 11
 )
 
 // Enum value maps for FailureCode.
@@ -63,6 +65,7 @@ var (
 		8:  "FAILURE_CODE_INTERNAL",
 		9:  "FAILURE_CODE_ATTEMPTS",
 		10: "FAILURE_CODE_NOT_TAKEN",
+		11: "FAILURE_CODE_CANCELLED",
 	}
 	FailureCode_value = map[string]int32{
 		"FAILURE_CODE_UNSPECIFIED":      0,
@@ -76,6 +79,7 @@ var (
 		"FAILURE_CODE_INTERNAL":         8,
 		"FAILURE_CODE_ATTEMPTS":         9,
 		"FAILURE_CODE_NOT_TAKEN":        10,
+		"FAILURE_CODE_CANCELLED":        11,
 	}
 )
 
@@ -906,7 +910,9 @@ func (x *FailTask) GetReturned() bool {
 	return false
 }
 
-// CancelTask ends a task that has no result yet. Its client and admins only.
+// CancelTask ends a task that has no result yet. From level 9 on, it also ends the pending
+// attestation of a task that has no price, and is neither detached nor proved later. Its client
+// and admins only.
 type CancelTask struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Which task.
@@ -1486,7 +1492,7 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"RemoveTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\")\n" +
 	"\fConfirmTasks\x12\x19\n" +
-	"\btask_ids\x18\x01 \x03(\fR\ataskIds*\xba\x02\n" +
+	"\btask_ids\x18\x01 \x03(\fR\ataskIds*\xd6\x02\n" +
 	"\vFailureCode\x12\x1c\n" +
 	"\x18FAILURE_CODE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12FAILURE_CODE_GUEST\x10\x01\x12\x19\n" +
@@ -1499,7 +1505,8 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\x15FAILURE_CODE_INTERNAL\x10\b\x12\x19\n" +
 	"\x15FAILURE_CODE_ATTEMPTS\x10\t\x12\x1a\n" +
 	"\x16FAILURE_CODE_NOT_TAKEN\x10\n" +
-	"*\x90\x01\n" +
+	"\x12\x1a\n" +
+	"\x16FAILURE_CODE_CANCELLED\x10\v*\x90\x01\n" +
 	"\x11AttestationPolicy\x12\"\n" +
 	"\x1eATTESTATION_POLICY_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ATTESTATION_POLICY_NONE\x10\x01\x12\x1c\n" +

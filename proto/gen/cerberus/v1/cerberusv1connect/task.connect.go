@@ -62,7 +62,9 @@ type TaskServiceClient interface {
 	// Streams the task now and after every change until it has ended, or until its
 	// attestation has.
 	WatchTask(context.Context, *v1.WatchTaskRequest) (*connect.ServerStreamForClient[v1.WatchTaskResponse], error)
-	// Cancels a task that has not ended. Signed by its client.
+	// Cancels a task that has no result. From level 9 of the cluster on, it also cancels the pending
+	// proof of a task that has no price, and is neither detached nor proved later. That task stays
+	// done, and its attestation fails with the reason "cancelled". Signed by its client.
 	CancelTask(context.Context, *v1.CancelTaskRequest) (*v1.CancelTaskResponse, error)
 	// Lists tasks, newest first.
 	ListTasks(context.Context, *v1.ListTasksRequest) (*v1.ListTasksResponse, error)
@@ -231,7 +233,9 @@ type TaskServiceHandler interface {
 	// Streams the task now and after every change until it has ended, or until its
 	// attestation has.
 	WatchTask(context.Context, *v1.WatchTaskRequest, *connect.ServerStream[v1.WatchTaskResponse]) error
-	// Cancels a task that has not ended. Signed by its client.
+	// Cancels a task that has no result. From level 9 of the cluster on, it also cancels the pending
+	// proof of a task that has no price, and is neither detached nor proved later. That task stays
+	// done, and its attestation fails with the reason "cancelled". Signed by its client.
 	CancelTask(context.Context, *v1.CancelTaskRequest) (*v1.CancelTaskResponse, error)
 	// Lists tasks, newest first.
 	ListTasks(context.Context, *v1.ListTasksRequest) (*v1.ListTasksResponse, error)
