@@ -32,10 +32,10 @@ type attester struct {
 	metrics *telemetry.Metrics
 	// setup is what this node proves under; zero if it does not.
 	setup abi.Digest
-	// proving is what proofs are made with. One that is made alone has a prover of its own, which
-	// tells how far it is.
-	proving   worker.Proving
-	newProver func(onProgress func(prover.Progress)) (*prover.Prover, error)
+	// proving is what proofs are made with, and spare replaces it in the spare seat. One that is made
+	// alone has a prover of its own, which tells how far it is.
+	proving, spare worker.Proving
+	newProver      func(memory int64, onProgress func(prover.Progress)) (*prover.Prover, error)
 	// keep stores and records what belongs to a task's proof.
 	keep func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error)
 	// commits makes commitments to key sets; nil without a setup.
@@ -80,18 +80,29 @@ func (a *attester) waiting() int {
 	return n
 }
 
-// proveNext starts the proof that is owed for longest, with others that can share its opening, if
-// there is a seat for it; those that somebody waits for come first, then one that was promised and
-// that no node has. A proof whose time is over is left to the log, which counts it and has the task
-// run again.
+// proveNext starts the proof whose turn it is, with others that can share its opening, if there is
+// a seat for it; those that somebody waits for come first, then one that was promised and that no
+// node has. A proof whose time is over is left to the log, which counts it and has the task run
+// again.
 func (a *attester) proveNext(ctx context.Context, work *sync.WaitGroup) bool {
-	if !a.free() {
+	// This precedes the read of the log, so that a proof that ends meanwhile is not begun again.
+	underWay := a.underWay()
+	a.stopUnowed(underWay)
+
+	free := a.free()
+	if free == noSeat {
 		return false
 	}
+
 	var list, promised []state.Task
 	var coming []abi.Digest
 	err := a.Raft.Read(ctx, func(v *state.View) error {
-		if list = a.owed(v); len(list) > 0 {
+		list = a.owed(v)
+		if free == spareSeat {
+			return nil
+		}
+
+		if len(list) > 0 {
 			coming = a.coming(v)
 		}
 		if !a.setup.IsZero() {
@@ -102,41 +113,76 @@ func (a *attester) proveNext(ctx context.Context, work *sync.WaitGroup) bool {
 	if err != nil {
 		return false
 	}
+
+	turns := a.turns(list, underWay)
 	list = slices.DeleteFunc(list, func(t state.Task) bool {
-		return a.left(&t) <= 0 || !a.rests.Over(proofRest(&t)) || a.makes(&t)
+		return a.left(&t) <= 0 || !a.rests.Over(proofRest(&t)) ||
+			underWay[t.Attestation.Lease.Fence] != nil
 	})
 	if len(list) == 0 {
 		return a.takePromises(ctx, promised)
 	}
-	slices.SortStableFunc(list, func(x, y state.Task) int { return patience(&x) - patience(&y) })
-	together, version := a.company(list)
-	if len(together) == len(list) && a.lingers(together, slices.Contains(coming, list[0].Plan)) {
+
+	candidates := turns.candidates(list, free)
+	if len(candidates) == 0 {
 		return false
 	}
-	a.begin(together)
+
+	together, version := a.company(candidates)
+	mayLinger := free == regularSeat && len(together) == len(list)
+	if mayLinger && a.lingers(together, slices.Contains(coming, together[0].Plan)) {
+		return false
+	}
+
+	with := a.proving
+	if free == spareSeat {
+		with = a.spare
+	}
+	with.Version = version
+
+	a.start(ctx, together, with, work)
+	return true
+}
+
+// start takes a seat, and makes proofs with one opening in the background.
+func (a *attester) start(
+	ctx context.Context, tasks []state.Task, with worker.Proving, work *sync.WaitGroup,
+) {
+	together := make([]*sharer, len(tasks))
+	for i := range tasks {
+		together[i] = a.sharer(ctx, &tasks[i], i)
+	}
+
+	rise := a.begin(together)
 	work.Go(func() {
-		defer a.rise()
-		if version < identity.Batched {
-			defer a.end(&together[0])
-			a.prove(ctx, &together[0], version)
+		defer rise()
+
+		if with.Version < identity.Batched {
+			a.prove(ctx, together[0], with)
 			return
 		}
-		a.proveTogether(ctx, together, version, work)
+		a.proveTogether(ctx, together, with, work)
 	})
-	return true
+}
+
+// stopUnowed stops those of the proofs under way that this node owes no longer, as after a
+// cancellation. The others of their batches go on.
+func (a *attester) stopUnowed(underWay map[state.Index]*sharer) {
+	// The applied state is at least as new as the one that began these proofs.
+	_ = a.Raft.ReadStale(func(v *state.View) error { // A closed log ends all proofs anyway.
+		for fence, s := range underWay {
+			t, _ := v.Task(s.ID)
+			if !t.Attestation.Proving() || t.Attestation.Lease.Fence != fence {
+				s.stop()
+			}
+		}
+		return nil
+	})
 }
 
 // left is the time that the log leaves for a proof.
 func (a *attester) left(t *state.Task) time.Duration {
 	return time.UnixMilli(t.Attestation.Lease.DeadlineMS).Sub(a.LogTime())
-}
-
-// patience is 1 for a task whose proof nobody waits for, else 0.
-func patience(t *state.Task) int {
-	if t.ProofLater {
-		return 1
-	}
-	return 0
 }
 
 // proofSpan names the span of a proof.
@@ -150,30 +196,25 @@ type made struct {
 }
 
 // prove makes one proof and records it, or that it could not be made.
-func (a *attester) prove(ctx context.Context, t *state.Task, version identity.Version) {
-	limited, stop := context.WithTimeout(ctx, a.left(t))
-	defer stop()
+func (a *attester) prove(ctx context.Context, s *sharer, with worker.Proving) {
 	var m made
-	started := a.Now()
-	m.failure = a.guard(ctx, t, func() error {
-		job, err := a.job(limited, t)
+	m.failure = a.guard(ctx, s.Task, func() error {
+		job, err := a.job(s.ctx, s.Task)
 		if err != nil {
 			return err
 		}
-		with := a.proving
-		with.Version = version
-		if with.Prover, err = a.newProver(a.progress(ctx, t.ID)); err != nil {
+		with.Prover, err = a.newProver(with.WitnessBytesMax, a.progress(ctx, s.ID))
+		if err != nil {
 			return err
 		}
-		if m.proof, err = a.worker.Prove(limited, job, with); err != nil {
+		if m.proof, err = a.worker.Prove(s.ctx, job, with); err != nil {
 			return err
 		}
-		a.pace.proved(t.Plan, &m.proof)
-		m.digest, err = a.store(limited, t, m.proof)
+		a.pace.proved(s.Plan, &m.proof)
+		m.digest, err = a.store(s.ctx, s.Task, m.proof)
 		return err
 	})
-	a.Tracer.Work(ctx, t.ID, proofSpan, started, causeOf(m.failure))
-	a.record(ctx, limited, t, m)
+	a.conclude(ctx, s, m)
 }
 
 // record tells the log what became of a proof. ctx is the node's, limited that of the proof.
@@ -181,6 +222,9 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 	switch {
 	case ctx.Err() != nil:
 		return // the node stops; it proves after its next start
+	case errors.Is(limited.Err(), context.Canceled):
+		a.metrics.Proof(telemetry.ProofCancelled)
+		return // the log has ended its lease
 	case m.failure != nil && limited.Err() != nil:
 		a.metrics.Proof(telemetry.ProofLate)
 		a.Log.WarnContext(ctx, "a proof missed its deadline", "task", t.ID)
@@ -203,6 +247,10 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 	}
 	if m.failure != nil {
 		err = a.giveUp(record, t, m.failure)
+	}
+	if errors.Is(err, &state.Error{Code: state.CodeAttestationEnded}) {
+		a.metrics.Proof(telemetry.ProofCancelled)
+		return
 	}
 	if err != nil {
 		// A task that this node owes no longer is not looked at again, others after a while.

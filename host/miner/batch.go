@@ -8,14 +8,13 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/host/miner/worker"
-	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 // batchPatience is how long a batch waits for blobs that other nodes have.
 const batchPatience = time.Second
 
-// sharer is a task whose proof shares an opening.
+// sharer is a task whose proof is under way, alone or with others that share its opening.
 type sharer struct {
 	*state.Task
 
@@ -26,7 +25,7 @@ type sharer struct {
 	started time.Time
 	// failure says why the job cannot be done.
 	failure *worker.Error
-	// ctx ends with the time for the proof.
+	// ctx ends with the time for the proof, or when the node owes it no longer.
 	ctx  context.Context //nolint:containedctx // the task's own, lives as long as its proof
 	stop context.CancelFunc
 }
@@ -34,10 +33,8 @@ type sharer struct {
 // proveTogether makes proofs with one opening and records each, or that it could not be made. None
 // holds up the others: who fails or is late is dropped, and who finds no place comes next time.
 func (a *attester) proveTogether(
-	ctx context.Context, tasks []state.Task, version identity.Version, work *sync.WaitGroup,
+	ctx context.Context, tasks []*sharer, with worker.Proving, work *sync.WaitGroup,
 ) {
-	with := a.proving
-	with.Version = version
 	batch := a.worker.NewBatch(ctx, with)
 	var list []*sharer
 	for _, s := range a.gather(ctx, tasks, work) {
@@ -90,12 +87,11 @@ func (a *attester) sharer(ctx context.Context, t *state.Task, place int) *sharer
 
 // gather brings what the tasks need here. Who has to wait for other nodes comes next time.
 func (a *attester) gather(
-	ctx context.Context, tasks []state.Task, work *sync.WaitGroup,
+	ctx context.Context, tasks []*sharer, work *sync.WaitGroup,
 ) (here []*sharer) {
 	arrived, closed := make(chan *sharer), make(chan struct{})
 	defer close(closed)
-	for i := range tasks {
-		s := a.sharer(ctx, &tasks[i], i)
+	for _, s := range tasks {
 		work.Go(func() {
 			s.failure = a.guard(ctx, s.Task, func() (err error) {
 				s.job, err = a.job(s.ctx, s.Task)
@@ -152,5 +148,11 @@ func (a *attester) conclude(ctx context.Context, s *sharer, m made) {
 // dismiss ends the work on a proof.
 func (a *attester) dismiss(s *sharer) {
 	s.stop()
-	a.end(s.Task)
+
+	var next state.Index
+	_ = a.Raft.ReadStale(func(v *state.View) error { // A closed log has no further turns.
+		next = v.Index() + 1
+		return nil
+	})
+	a.end(s.Task, next)
 }

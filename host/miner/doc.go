@@ -2,8 +2,9 @@
 //
 // [Miner.Run] leases tasks from the log's queue (queue.go), runs them with package worker and
 // records the outcomes (runner.go). [Miner.Prove] generates the proofs that this node owes
-// (attest.go). From proof version 2, it batches several proofs into one opening (company.go,
-// batch.go). It also commits to clients' key sets, which speeds up verification (keys.go).
+// (attest.go), and takes turns between clients (turns.go, seats.go). From proof version 2, it
+// batches several proofs into one opening (company.go, batch.go). It also commits to clients' key
+// sets, which speeds up verification (keys.go).
 //
 // Package validator verifies proofs, including those of its own node if no other node can.
 //

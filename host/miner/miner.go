@@ -58,7 +58,7 @@ type Proofs struct {
 	// use GPUs.
 	Setup, Prover opening.Prover
 	Cores         *cores.Pool
-	// MemoryBytes limits the total memory of concurrent proofs.
+	// MemoryBytes limits the total memory of concurrent proofs. The spare seat adds up to a quarter.
 	MemoryBytes int64
 	// KeysDir keeps commitments to key sets, SpoolDir the witnesses that find no room in memory.
 	KeysDir, SpoolDir string
@@ -82,10 +82,11 @@ func New(cfg Config) (*Miner, error) {
 		return nil, err
 	}
 	foreign := &foreignPlans{Book: cfg.Book, plans: make(map[abi.Digest]time.Duration)}
-	return &Miner{Book: cfg.Book, attester: a, scheduler: sched.New(sched.Config{
+	m := &Miner{Book: cfg.Book, attester: a}
+	m.scheduler = sched.New(sched.Config{
 		Queue: &taskQueue{
 			Book: cfg.Book, registry: cfg.Registry, foreign: foreign, attester: a,
-			owedMax: cfg.OwedMax, minPrice: cfg.MinPrice, scale: cfg.ScaleTimeout,
+			owedMax: cfg.OwedMax, minPrice: cfg.MinPrice, scale: cfg.ScaleTimeout, wake: m.Wake,
 		},
 		Runner: &taskRunner{
 			Book: cfg.Book, worker: cfg.Worker, foreign: foreign, catalog: cfg.Catalog,
@@ -93,17 +94,15 @@ func New(cfg Config) (*Miner, error) {
 		},
 		Workers: cfg.Workers, MemoryBytes: cfg.MemoryBytes, Timeout: cfg.TaskTimeout,
 		Interval: logbook.LookInterval, Now: cfg.Book.LogTime, Log: cfg.Book.Log,
-	})}, nil
+	})
+	return m, nil
 }
 
 // newAttester makes what proves.
 func newAttester(cfg Config) (*attester, error) {
 	a := &attester{
 		Book: cfg.Book, worker: cfg.Worker, metrics: cfg.Metrics, keep: cfg.Keep,
-		seats: seats{
-			most: proofsAtOnce(runtime.GOMAXPROCS(0)), busy: make(map[state.Index]bool),
-			bell: logbook.NewBell(),
-		},
+		seats: newSeats(proofsAtOnce(runtime.GOMAXPROCS(0))),
 		rests: logbook.NewRests(cfg.Book.Now),
 		fetch: func(ctx context.Context, t *state.Task) error {
 			return fetchInputs(ctx, cfg.Catalog, t)
@@ -134,9 +133,9 @@ func (a *attester) bind(cfg Config) error {
 	a.commits.Store(commits)
 	// Recorded integers and what the prover derives from them have a half each.
 	half := max(1, with.MemoryBytes/int64(2*a.most))
-	a.newProver = func(onProgress func(prover.Progress)) (*prover.Prover, error) {
+	a.newProver = func(memory int64, onProgress func(prover.Progress)) (*prover.Prover, error) {
 		return prover.New(prover.Config{
-			Setup: with.Prover, Cores: with.Cores, MemoryMax: half, Now: a.Now, OnProgress: onProgress,
+			Setup: with.Prover, Cores: with.Cores, MemoryMax: memory, Now: a.Now, OnProgress: onProgress,
 		})
 	}
 	// What a killed process left there is of no use.
@@ -149,7 +148,14 @@ func (a *attester) bind(cfg Config) error {
 		WitnessBytesMax: half, SpoolDir: with.SpoolDir, KeyCommitments: commits.find,
 		Sign: func(d abi.Digest) attest.Signature { return attest.Signature(a.Key.Sign(d)) },
 	}
-	a.proving.Prover, err = a.newProver(nil)
+	a.proving.Prover, err = a.newProver(half, nil)
+	if err != nil {
+		return err
+	}
+
+	a.spare = a.proving
+	a.spare.WitnessBytesMax = max(1, half/spareDivisor)
+	a.spare.Prover, err = a.newProver(a.spare.WitnessBytesMax, nil)
 	return err
 }
 
@@ -159,6 +165,9 @@ const (
 	coresPerProof = 8
 	// proofsAtOnceMax bounds the proofs that share the memory for proofs.
 	proofsAtOnceMax = 8
+	// spareDivisor divides the memory of a regular seat to give that of the spare one. A proof that
+	// needs more is slower.
+	spareDivisor = 4
 )
 
 // proofsAtOnce is how many proofs are made at once on a number of cores.
@@ -181,7 +190,10 @@ func (m *Miner) Hear(e state.Event) {
 	case state.TaskQueued:
 		m.scheduler.Wake()
 	case state.TaskDone:
-		if e.Attestation != 0 { // to be proved or run again, or there is room for more proofs
+		if e.Attestation == state.AttestFailed { // Another run is of no use any more.
+			m.scheduler.Cancel(e.Task)
+		}
+		if e.Attestation != 0 { // to be proved, stopped or run again, or there is room for more proofs
 			m.Wake()
 		}
 	case state.TaskCancelled:
@@ -217,7 +229,7 @@ type Load struct {
 
 // Load returns the counts of the miner's work in progress.
 func (m *Miner) Load() Load {
-	return Load{m.scheduler.Running(), m.attester.underWay(), m.attester.commits.Load().count()}
+	return Load{m.scheduler.Running(), len(m.attester.underWay()), m.attester.commits.Load().count()}
 }
 
 // ProofsOwed counts the proofs that this node owes, those under way included; -1 if the state

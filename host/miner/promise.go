@@ -41,6 +41,26 @@ func (a *attester) load(owed []state.Task) (total time.Duration, waited int, unk
 	return total / time.Duration(a.most), waited, unknown
 }
 
+// round is the time that one owed proof of each waiting client takes. It leaves out the longest, so
+// that no client can keep others out by itself.
+func (a *attester) round(owed []state.Task) time.Duration {
+	var total, longest time.Duration
+	seen := map[abi.Address]bool{}
+
+	for i := range owed {
+		t := &owed[i]
+		if t.ProofLater || seen[t.Client] {
+			continue
+		}
+		seen[t.Client] = true
+
+		took, _ := a.pace.of(t.Plan)
+		total += took
+		longest = max(longest, took)
+	}
+	return (total - longest) / time.Duration(a.most)
+}
+
 // estimate finds out how long proofs of some tasks should take.
 func (a *attester) estimate(ctx context.Context, tasks []state.Task) {
 	for i := range tasks {

@@ -15,6 +15,10 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
+// idleHeadStart is how long a node that owes proofs leaves a new task to an idle node, where its
+// proof would wait for no other.
+const idleHeadStart = 250 * time.Millisecond
+
 // taskQueue is the replicated queue as the scheduler sees it.
 type taskQueue struct {
 	*logbook.Book
@@ -32,24 +36,34 @@ type taskQueue struct {
 	minPrice uint64
 	// scale is [Config.ScaleTimeout].
 	scale bool
+	// wake makes the scheduler ask again.
+	wake func()
 }
 
 var _ sched.Queue = (*taskQueue)(nil)
 
 // Queued implements sched.Queue. While this node owes too many proofs, tasks whose clients wait for
-// none pass those that do.
+// none pass those that do, and so does the next task of a client that has none under way.
 func (q *taskQueue) Queued(ctx context.Context, limit int) ([]sched.Candidate, error) {
 	var tasks, unknown []state.Task
 	var out []sched.Candidate
+	deferred := false
 	err := q.Raft.Read(ctx, func(v *state.View) error {
-		load, waited, plans := q.attester.load(q.attester.owed(v))
+		owed := q.attester.owed(v)
+		load, waited, plans := q.attester.load(owed)
 		unknown = plans
 		full := load >= owedTimeMax || (q.owedMax > 0 && waited >= q.owedMax)
 		foreign, nowMS := q.foreign.leave(v), max(v.NowMS(), q.Time().UnixMilli())
+		unable, defers := q.leavesProofs(v), waited > 0 && hasIdleMiner(v)
 		tasks = v.LeasableTasks(state.LeaseFilter{
-			Node:     q.Self(),
-			NoProofs: full || q.leavesProofs(v),
+			Node:      q.Self(),
+			NoProofs:  full || unable,
+			Newcomers: !unable && q.attester.round(owed) < owedTimeMax,
 			Leave: q.leave(func(t *state.Task) bool {
+				if defers && t.Attestation.OfProof() && !t.ProofLater && waits(t, nowMS, idleHeadStart) {
+					deferred = true
+					return true
+				}
 				return foreign != nil && foreign(t) || nowMS < v.LeftToBonded(t)
 			}),
 		}, limit)
@@ -61,6 +75,9 @@ func (q *taskQueue) Queued(ctx context.Context, limit int) ([]sched.Candidate, e
 	})
 	if err != nil {
 		return nil, err
+	}
+	if deferred {
+		time.AfterFunc(idleHeadStart, q.wake)
 	}
 	q.attester.estimate(ctx, unknown)
 	for i, t := range tasks {
@@ -93,6 +110,13 @@ func (q *taskQueue) leavesProofs(v *state.View) bool {
 func hasOtherMiner(v *state.View, self abi.Address) bool {
 	return slices.ContainsFunc(v.Nodes(), func(n state.Node) bool {
 		return n.Miner && !n.Released && n.Address != self
+	})
+}
+
+// hasIdleMiner reports whether some node that runs tasks owes no proof.
+func hasIdleMiner(v *state.View) bool {
+	return slices.ContainsFunc(v.Nodes(), func(n state.Node) bool {
+		return n.Miner && !n.Released && len(v.OwedTasks(n.Address, 1)) == 0
 	})
 }
 

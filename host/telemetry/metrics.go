@@ -41,7 +41,9 @@ func TaskOutcomes() []string {
 }
 
 // ProofOutcomes lists the labels of cerberus_proofs_total.
-func ProofOutcomes() []string { return []string{ProofDone, ProofFailed, ProofLate, ProofLost} }
+func ProofOutcomes() []string {
+	return []string{ProofDone, ProofFailed, ProofLate, ProofLost, ProofCancelled}
+}
 
 // The ends of a proof.
 const (
@@ -51,6 +53,8 @@ const (
 	ProofLate = "late"
 	// ProofLost is a proof whose outcome the log did not take.
 	ProofLost = "lost"
+	// ProofCancelled is a proof that was begun, and that the node then ceased to owe.
+	ProofCancelled = "cancelled"
 )
 
 // ProofPhases lists the labels of cerberus_proof_phase_seconds: the second run, then the

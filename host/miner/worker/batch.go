@@ -157,14 +157,23 @@ func (b *Batch) prove(recorded []*member) {
 	started := b.worker.cfg.Now()
 	results := batch.Prove()
 	took := b.worker.cfg.Now().Sub(started)
+
+	// A task that was dropped early took no time. Counting it would make the others look cheap.
+	made := 0
+	for _, r := range results {
+		if r.Err == nil {
+			made++
+		}
+	}
+
 	for place, r := range results {
 		m := proving[place]
 		if r.Err != nil {
 			m.err = engineFailure(m.ctx, "prove", r.Err)
 			continue
 		}
-		m.proof.Prove, m.proof.Stats = took/time.Duration(len(results)), part(*r.Stats, len(results))
-		m.proof.Opening, m.proof.Together = batch.Opening(), len(results)
+		m.proof.Prove, m.proof.Stats = took/time.Duration(made), part(*r.Stats, made)
+		m.proof.Opening, m.proof.Together = batch.Opening(), made
 		m.proof, m.err = m.sign(r.Proof, b.with)
 	}
 }
