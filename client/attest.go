@@ -334,6 +334,10 @@ func (c *Client) watchProof(
 	if err != nil {
 		return nil, err
 	}
+	if ProofCancelled(task.GetAttestation()) {
+		return nil, endedError{fmt.Errorf("%w: %w: the proof of task %.32x was cancelled; ask again",
+			ErrRefused, ErrUnproven, task.GetId())}
+	}
 	if err := hasProof(task); err != nil {
 		kind, a := ErrVerification, task.GetAttestation()
 		if a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_FAILED {

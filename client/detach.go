@@ -195,7 +195,7 @@ func (b *Brain) openSubmitted(
 	}
 
 	outputs, err := b.collect(ctx, task, r, collecting{
-		detached: true, inline: !receipt.Wait && isUncheckedKey(receipt.Key),
+		inline: !receipt.Wait && isUncheckedKey(receipt.Key),
 		outputs: func(task *cerberusv1.Task) (map[string]fhe.Ciphertext, error) {
 			r.Task = receipt.Task // not the node's word for it
 			return b.submittedOutputs(ctx, receipt, &sending{encoded: enc, key: key}, task, r)

@@ -124,14 +124,33 @@ func taskError(task *cerberusv1.Task) error {
 	return e
 }
 
-// cancelTask asks the node to cancel an abandoned task. It ignores errors.
-func (c *Client) cancelTask(ctx context.Context, id []byte) {
+// cancelAbandoned cancels a task, or its proof, if the caller has given up and the answer cannot be
+// collected later. It runs before anything is decrypted, and does not look at the request, so the
+// call reveals neither.
+//
+// The cluster cancels a priced task only while it is queued, and refunds it. That loses no answer,
+// so a journal does not keep such a task.
+func (b *Brain) cancelAbandoned(ctx context.Context, s *sending, id abi.TaskID) {
+	c := b.client
+	abandoned := ctx.Err() != nil || c.conn.Transport.Closed()
+	collectable := s.detached || s.nonce != nil && b.price == ""
+	if !abandoned || collectable {
+		return
+	}
+
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cancelWait)
 	defer stop()
-	_, err := c.conn.Tasks.CancelTask(ctx, &cerberusv1.CancelTaskRequest{Id: id})
-	if err != nil {
+
+	_, err := c.conn.Tasks.CancelTask(ctx, &cerberusv1.CancelTaskRequest{Id: id[:]})
+	if err != nil && !base.RefusedFor(err, "task_ended") {
 		c.event(ctx, Event{Phase: "cancel task", Detail: connect.CodeOf(err).String()})
 	}
+}
+
+// ProofCancelled reports whether a task's attestation ended because it was cancelled. Its state is
+// then "failed".
+func ProofCancelled(a *cerberusv1.Attestation) bool {
+	return a.GetFailure().GetReason() == "cancelled"
 }
 
 func ended(s cerberusv1.TaskState) bool {

@@ -96,11 +96,10 @@ func (b *Brain) send(
 
 	task, err := b.submit(ctx, s, once, id)
 	if err != nil {
-		if !s.detached && ctx.Err() != nil {
-			b.client.cancelTask(ctx, id[:]) // the node may have the task although no response came
-		}
 		// The response may have been lost after the node accepted the task.
-		return nil, retry.Advise(b.recoverable(ctx, s, id), b.whereTo(ctx, err))
+		err = retry.Advise(b.recoverable(ctx, s, id), b.whereTo(ctx, err))
+		b.cancelAbandoned(ctx, s, id)
+		return nil, err
 	}
 	return task, nil
 }
@@ -127,8 +126,6 @@ func (c *Client) retiredTask(ctx context.Context, id abi.TaskID) (*cerberusv1.Ta
 
 // collecting says how the result of a task is collected.
 type collecting struct {
-	// detached means that the task goes on when the caller's context ends.
-	detached bool
 	// inline asks the node to send the outputs with the task's final state.
 	inline bool
 	// outputs returns the outputs of the finished task, checked as the question asked.
@@ -144,9 +141,6 @@ func (b *Brain) collect(
 		done, err = b.awaitSettled(ctx, done)
 	}
 	if err != nil {
-		if !how.detached && ctx.Err() != nil {
-			b.client.cancelTask(ctx, task.GetId())
-		}
 		return nil, err
 	}
 	r.Task = fmt.Sprintf("%x", done.GetId())
@@ -186,7 +180,9 @@ func (b *Brain) exchange(
 		b.payment.budget().Return(b.taskPriceMax())
 	}
 	if err != nil {
-		return nil, retry.Advise(ctx, b.whereTo(ctx, err))
+		err = retry.Advise(ctx, b.whereTo(ctx, err)) // This may detach the task.
+		b.cancelAbandoned(ctx, s, id)
+		return nil, err
 	}
 
 	if s.nonce != nil || s.detached || r.Attestation.State == AttestationUnverified {

@@ -59,7 +59,9 @@ func (c *Client) Task(ctx context.Context, id abi.TaskID) (*cerberusv1.Task, err
 	return resp.GetTask(), nil
 }
 
-// Cancel cancels a task of this client that has not ended.
+// Cancel cancels a task of this client that has no result, and a priced one only while it is
+// queued. From cluster level 9 on, it also cancels the pending proof of a free task, unless that is
+// detached or was asked with [AttestLater].
 func (c *Client) Cancel(ctx context.Context, id abi.TaskID) error {
 	if _, err := c.conn.Connect(ctx, false); err != nil {
 		return err

@@ -29,7 +29,7 @@ type taskRow struct {
 
 // proofRow is the attestation of a task in the listing.
 type proofRow struct {
-	// State is none, pending, proved, settled, rejected or failed.
+	// State is none, pending, proved, settled, rejected, failed or cancelled.
 	State string `json:"state"`
 	// ByRerun is set if there is no proof, and validators run the Plan again.
 	ByRerun  bool         `json:"by_rerun,omitempty"`
@@ -89,6 +89,10 @@ func newProofRow(a *cerberusv1.Attestation) proofRow {
 		State: client.AttestationWord(a.GetState()), Bytes: a.GetBundleBytes(),
 		ProveMS: float64(a.GetProveUs()) / 1000, Failure: a.GetFailureMessage(),
 		ByRerun: a.GetByRerun(),
+	}
+
+	if client.ProofCancelled(a) {
+		r.State, r.Failure = "cancelled", ""
 	}
 
 	if d := a.GetSetup().GetDigest(); len(d) > 0 {

@@ -97,10 +97,18 @@ func newShow(env *cli.Env) *cobra.Command {
 	return c
 }
 
+const cancelLong = `Cancel ends one of your tasks that has no result yet. A task with a price can be
+cancelled only while it is queued, and is then refunded.
+
+If a free task has its result and waits for the proof, the proof is cancelled.
+The task then stays "done", and its attestation is "cancelled". This needs
+cluster level 9, and excludes tasks of --detach and --attest=later.`
+
 func newCancel(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "cancel TASK",
 		Short:   "Cancel one of your unfinished tasks",
+		Long:    cancelLong,
 		Example: "  cerberus tasks cancel 3fa9c1d2",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
 		RunE: env.WithTask(func(ctx context.Context, conn *cli.Conn, id abi.TaskID) error {
