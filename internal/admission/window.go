@@ -42,10 +42,14 @@ type Window struct {
 	// rate is their upper quartile, in units a second. If several tickets end together, only the last
 	// shows the whole rate.
 	rate float64
+	// median is the median of the same rates.
+	median float64
 	// pace is the time for one unit without other work, or 0 while that is unknown.
 	pace time.Duration
 	// progress is the time at which work last ended, or began in an empty window.
 	progress time.Time
+	// missed is the longest time for which work ran in vain before any was delivered.
+	missed time.Duration
 }
 
 // A Ticket is work in progress.
@@ -65,6 +69,8 @@ type Ticket struct {
 type sample struct {
 	units    int
 	duration time.Duration
+	// pace is the duration for each of the ticket's own units.
+	pace time.Duration
 	// queued reports that the ticket took much longer than alone, so the bottleneck was full.
 	queued bool
 }
@@ -133,7 +139,9 @@ func (w *Window) Finish(now time.Time, t *Ticket, delivered int) {
 	if !t.shared || pace < w.pace {
 		w.pace = pace
 	}
-	w.record(sample{units: delivered + t.others, duration: duration, queued: pace > w.pace*3/2})
+
+	queued := pace > w.pace*3/2
+	w.record(sample{units: delivered + t.others, duration: duration, pace: pace, queued: queued})
 }
 
 func (w *Window) record(s sample) {
@@ -148,6 +156,7 @@ func (w *Window) record(s sample) {
 	}
 	slices.Sort(rates)
 	w.rate = rates[len(rates)*3/4]
+	w.median = rates[len(rates)/2]
 }
 
 // Wait predicts the time until some further units have been delivered. It returns 0 if that is

@@ -34,6 +34,9 @@ const (
 	RunBlock    = "run block"
 )
 
+// Encrypt follows the encoding of a task's rows.
+const Encrypt = "encrypt"
+
 // The parts of a task's upload. The name of an input follows UploadInputPrefix.
 const (
 	UploadKeys        = "upload evaluation keys"

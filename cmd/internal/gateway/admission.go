@@ -17,23 +17,29 @@ import (
 // queue timeout, unpaid, whereas a wrong refusal loses an answer. Predictions of the wait therefore
 // err on the short side.
 //
-// A member that is slow, or pretends to be, shrinks the window and has calls refused. Neither
-// signs a payment.
+// A member or prover that is slow, or pretends to be, shrinks the window and has calls refused.
+// Neither signs a payment.
 
 // standingAfter is how long calls must have been waiting before the lane counts as overloaded.
 const standingAfter = time.Second
 
-// newLane returns an empty lane. Until it has measured anything, it runs one block at a time.
+// newLane returns an empty lane. Until it has measured anything, it runs one block or task at a
+// time.
 func newLane() lane { return lane{rows: admission.Window{Initial: batchesMax - 1}} }
 
-// A gauge is a window with the number of rows in its unit.
+// A gauge is a window with the units that rows take in it.
 type gauge struct {
 	*admission.Window
 
-	size int
+	// Each block of up to size rows takes perBlock units, and each row a further perRow.
+	size, perBlock int
+	perRow         float64
 }
 
-func (g gauge) units(rows int) int { return (rows + g.size - 1) / g.size }
+func (g gauge) units(rows int) int {
+	blocks := (rows + g.size - 1) / g.size
+	return blocks*g.perBlock + int(float64(rows)*g.perRow)
+}
 
 // afterWait predicts how long a call takes once it has waited. That is unknown for a large call,
 // because those differ too much in size.
@@ -46,10 +52,14 @@ func (g gauge) afterWait(now time.Time, w *waiter) time.Duration {
 
 // gaugeFor returns the gauge for a batch with a number of rows.
 func (l *lane) gaugeFor(rows int, c capacity) gauge {
-	if rows >= c.blockMin {
-		return gauge{&l.blocks, c.blockRows}
+	switch {
+	case c.tasks:
+		return gauge{&l.blocks, c.blockRows, taskUnits, l.costs.rowUnits()}
+	case rows >= c.blockMin:
+		return gauge{&l.blocks, c.blockRows, 1, 0}
+	default:
+		return gauge{&l.rows, 1, 1, 0}
 	}
-	return gauge{&l.rows, 1}
 }
 
 // room returns the most rows of the next batch, or 0 if none may start. A call must be waiting.
@@ -77,7 +87,7 @@ func (l *lane) room(c capacity) int {
 		return max(1, g.Limit(1)/c.members) * g.size
 	}
 
-	// Single CKKS rows start one by one, and a lane without failover has one batch of blocks.
+	// Single CKKS rows start one by one, and without failover a batch takes all rows that fit.
 	return math.MaxInt
 }
 
@@ -94,8 +104,10 @@ func (l *lane) arrive(now time.Time, c capacity, w *waiter) []*batch {
 	if len(l.waiting) == 0 {
 		l.waitingSince = now
 	}
+	w.arrived = now
 	l.waiting = append(l.waiting, w)
 	l.arrivals.add(now, len(w.rows))
+	l.returning--
 
 	started := l.advance(now, c)
 	if n := len(l.waiting); n > 0 && l.waiting[n-1] == w {
@@ -129,6 +141,7 @@ func (l *lane) shedUnread(now time.Time, c capacity, w *waiter) error {
 		return nil
 	}
 
+	w.arrived = now
 	err := l.refusal(now, c, w, l.waiting)
 	if err != nil {
 		l.arrivals.add(now, len(w.rows))
@@ -138,41 +151,57 @@ func (l *lane) shedUnread(now time.Time, c capacity, w *waiter) error {
 
 // refusal returns the error for a call that would wait in vain behind some others, or else nil.
 func (l *lane) refusal(now time.Time, c capacity, w *waiter, others []*waiter) error {
-	patience := w.caller.patience(now)
-	if patience == 0 {
+	start, end := l.startLimit(c, w), l.endLimit(now, w)
+	if start.err == nil && end.err == nil {
 		return nil
 	}
 
-	ahead := 0
-	for _, other := range others {
-		ahead += len(other.rows)
-	}
-
-	var g gauge
-	var wait time.Duration
-	if w.alone {
-		g = l.gaugeFor(len(w.rows), c)
-		wait = l.wait(now, g, w, l.aheadAlone(c, g, others))
+	var wait, total time.Duration
+	if c.tasks {
+		wait, total = l.predictTasks(now, c, w, others)
 	} else {
-		// Refusals must not keep the queue too short for a block that would serve all of these calls.
-		rows := ahead + len(w.rows)
-		offered := min(int(l.arrivals.rate*min(patience, time.Minute).Seconds()), w.most)
-		g = l.gaugeFor(rows, c)
-		wait = min(l.wait(now, g, w, ahead), l.wait(now, l.gaugeFor(max(rows, offered), c), w, ahead))
+		wait, total = l.predictSealed(now, c, w, others, min(start.left(now), end.left(now)))
 	}
 
 	// A queue from which calls are timing out keeps only the next batch of each member. A prediction
 	// can fail to see this, because it has no samples yet or reading the calls starves the batches.
-	overflows := now.Sub(l.timedOut) < standingAfter && ahead >= c.members*w.most
+	overflows := now.Sub(l.timedOut) < standingAfter && rowsOf(others) >= c.members*w.most
 
 	switch {
-	case w.caller.QueueTimeout > 0 && (wait > w.caller.QueueTimeout || overflows):
-		return ErrQueueTimeout
-	case w.caller.hasDeadline() && now.Add(wait+g.afterWait(now, w)).After(w.caller.Deadline):
-		return ErrDeadline
+	case wait > start.left(now), w.caller.QueueTimeout > 0 && overflows:
+		return start.err
+	case total > end.left(now):
+		return end.err
 	default:
 		return nil
 	}
+}
+
+// predictSealed predicts after what times a call to a seal starts and ends behind some others.
+func (l *lane) predictSealed(
+	now time.Time, c capacity, w *waiter, others []*waiter, patience time.Duration,
+) (wait, total time.Duration) {
+	if w.alone {
+		g := l.gaugeFor(len(w.rows), c)
+		wait = l.wait(now, g, w, l.aheadAlone(c, g, others))
+		return wait, wait + g.afterWait(now, w)
+	}
+
+	// Refusals must not keep the queue too short for a block that would serve all of these calls.
+	ahead := rowsOf(others)
+	rows := ahead + len(w.rows)
+	offered := min(int(l.arrivals.rate*min(patience, time.Minute).Seconds()), w.most)
+
+	g := l.gaugeFor(rows, c)
+	wait = min(l.wait(now, g, w, ahead), l.wait(now, l.gaugeFor(max(rows, offered), c), w, ahead))
+	return wait, wait + g.afterWait(now, w)
+}
+
+func rowsOf(calls []*waiter) (rows int) {
+	for _, w := range calls {
+		rows += len(w.rows)
+	}
+	return rows
 }
 
 // aheadAlone returns the rows that some calls take up in a gauge, if each is a batch of its own.
@@ -200,24 +229,15 @@ func (l *lane) wait(now time.Time, g gauge, w *waiter, ahead int) time.Duration 
 	return g.Wait(now, units)
 }
 
-// shedLate refuses those of the first n waiting calls that would miss their deadlines if they
-// started now as one batch. It reports whether there were any.
+// shedLate refuses those of the first n waiting calls that would be late if they started now as one
+// batch. It reports whether there were any.
 func (l *lane) shedLate(now time.Time, c capacity, n int) bool {
-	rows := 0
-	for _, w := range l.waiting[:n] {
-		rows += len(w.rows)
-	}
-	g := l.gaugeFor(rows, c)
-	duration := g.Duration(now, g.units(rows))
-	if l.waitingSince.Before(now) {
-		duration = max(duration, g.afterWait(now, l.waiting[0]))
-	}
-	end := now.Add(duration)
+	duration := l.duration(now, c, rowsOf(l.waiting[:n]))
 
 	kept := 0
 	for _, w := range l.waiting[:n] {
-		if w.caller.hasDeadline() && end.After(w.caller.Deadline) {
-			w.refuse(ErrDeadline)
+		if err := l.lateness(now, c, w, duration); err != nil {
+			w.refuse(err)
 			continue
 		}
 		l.waiting[kept] = w
@@ -226,6 +246,34 @@ func (l *lane) shedLate(now time.Time, c capacity, n int) bool {
 
 	l.waiting = slices.Delete(l.waiting, kept, n)
 	return kept < n
+}
+
+// duration predicts how long the next batch takes, if it starts now with a number of rows.
+func (l *lane) duration(now time.Time, c capacity, rows int) time.Duration {
+	g := l.gaugeFor(rows, c)
+	if c.tasks {
+		_, total := g.Backlog(now, 0, g.units(rows))
+		return total
+	}
+
+	duration := g.Duration(now, g.units(rows))
+	if l.waitingSince.Before(now) {
+		return max(duration, g.afterWait(now, l.waiting[0]))
+	}
+	return duration
+}
+
+// lateness returns the error for a call whose turn has come, if its batch takes some time.
+func (l *lane) lateness(now time.Time, c capacity, w *waiter, duration time.Duration) error {
+	start, end := l.startLimit(c, w), l.endLimit(now, w)
+	switch {
+	case duration > end.left(now):
+		return end.err
+	case w.caller.QueueTimeout == 0 && start.left(now) < 0: // A queue timeout has its own timer.
+		return start.err
+	default:
+		return nil
+	}
 }
 
 // arrivals measures the rows that are offered to a lane, including those that it refuses.

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/admission"
@@ -13,9 +15,12 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-// A batch is the stream for some calls. It is canceled when all of its callers have left.
+// A batch is the stream for some calls. It is canceled when no call waits for it any more.
 type batch struct {
-	together bool
+	// tasks reports that the Brain is public.
+	together, tasks bool
+	// A batch of tasks is overdue from due on, unless that is zero.
+	began, due time.Time
 	// reservation absorbs those of all calls.
 	reservation *reservation
 	cancel      context.CancelCauseFunc
@@ -45,16 +50,25 @@ func (s *queues) start(q *queue, l *lane, b *batch) {
 	b.cancel = cancel
 	q.users++
 
+	rows := b.unanswered
+	encoded := sync.OnceFunc(func() { go s.noteEncoding(l, rows, clock.System().Sub(b.began)) })
+
+	// The sender of an event may hold a lock of the session, which dispatch consults.
 	ctx = client.WithEvents(ctx, func(e client.Event) {
-		if e.Phase == phases.Overdue {
-			// The sender may hold a lock of the session, which dispatch consults.
+		switch {
+		case e.Phase == phases.Overdue:
 			go s.markOverdue(q, b)
+		case e.Phase == phases.Encrypt && b.tasks && rows <= b.gauge.size:
+			encoded()
 		}
 	})
 
 	go func() {
 		defer s.leave(q)
 		defer cancel(nil)
+		if !b.due.IsZero() {
+			defer s.dispatchAt(q, b.due).Stop()
+		}
 		answered, err := s.send(ctx, q, b)
 
 		s.mu.Lock()
@@ -64,7 +78,26 @@ func (s *queues) start(q *queue, l *lane, b *batch) {
 		}
 		l.end(clock.System(), b, answered)
 		s.finish(q, b, len(b.open))
+		if b.tasks {
+			s.dispatchAt(q, l.lingerUntil)
+		}
 	}()
+}
+
+// dispatchAt has the lanes of a queue advance at a time.
+func (s *queues) dispatchAt(q *queue, at time.Time) *time.Timer {
+	return time.AfterFunc(at.Sub(clock.System()), func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.dispatch(q)
+	})
+}
+
+// noteEncoding records the time that a task of a lane took to encode its rows.
+func (s *queues) noteEncoding(l *lane, rows int, took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l.costs.encoded(rows, took)
 }
 
 // markOverdue lets other calls pass a batch.

@@ -17,12 +17,18 @@ var (
 	ErrQueueTimeout = errors.New("the call cannot start within its queue timeout")
 	// ErrDeadline does the same for [Caller.Deadline].
 	ErrDeadline = errors.New("the call cannot be answered before its deadline")
+	// ErrOverloaded does the same for a limit that the caller has not stated: see [Caller.Gone].
+	ErrOverloaded = errors.New("the call would wait too long behind others")
 )
 
 // A Caller says for how long the answers of [Gateway.AskShared] are of use. The zero value waits
 // for them without a limit.
 type Caller struct {
-	// Gone is closed when the caller leaves. Its rows are then no longer paid for.
+	// Gone is closed when the caller leaves. Its rows are then no longer paid for, and a free task
+	// that has no other caller is canceled.
+	//
+	// Without a Deadline, such a caller is expected to leave as soon as recent ones have. Without a
+	// QueueTimeout, its short call to a public Brain waits for about [DefaultWait] at most.
 	Gone <-chan struct{}
 	// Deadline, if not zero, is when it will leave. A call that is expected to end later is refused.
 	Deadline time.Time
@@ -52,16 +58,3 @@ func (c *Caller) hasWithdrawn() bool {
 
 // hasDeadline reports whether a late answer is worthless.
 func (c *Caller) hasDeadline() bool { return !c.Deadline.IsZero() && !c.Stored }
-
-// patience returns the longest time from now on that a new call may wait, or 0 if it has no limit.
-func (c *Caller) patience(now time.Time) time.Duration {
-	if !c.hasDeadline() {
-		return c.QueueTimeout
-	}
-
-	left := max(c.Deadline.Sub(now), time.Nanosecond)
-	if c.QueueTimeout > 0 {
-		return min(left, c.QueueTimeout)
-	}
-	return left
-}

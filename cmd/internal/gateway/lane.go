@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -19,10 +18,10 @@ const (
 
 // A lane decides when waiting calls start, and which of them share a batch.
 //
-// No timer delays a call. If the lane has room, it starts at once; otherwise it waits, and the next
-// batch takes all waiting rows, provided that there are enough of them to repay a block. The
-// costlier a block is, the more room there is for single rows: a burst spends about a quarter of a
-// block's cost on them for each member.
+// If the lane has room, a call starts at once; otherwise it waits, and the next batch takes all
+// waiting rows, provided that there are enough of them to repay a block. The costlier a block is,
+// the more room there is for single rows: a burst spends about a quarter of a block's cost on them
+// for each member. lane_tasks.go has the rules for a public Brain.
 //
 // While a block runs, only another block can start, up to one for each member. It needs half as
 // many rows as are already under way. Without that rule, the first few callers to return would
@@ -34,8 +33,9 @@ const (
 // takes all waiting rows, because the stream may find that a block is faster for them, or that the
 // members decline to garble.
 //
-// Those bounds suit fast members on a fast link. A server's short calls to a seal are also bounded
-// by what is delivered, so that the rest waits here, unpaid: see admission.go.
+// Those bounds suit fast members on a fast link. Except for large calls to a seal, a server's
+// calls are also bounded by what is delivered, so that the rest waits here, unpaid: see
+// admission.go.
 //
 // A call whose proofs can be passed on is a batch of its own, because a bundle has the ciphertexts
 // of all rows of its task. Such batches run side by side, so that the node proves them together.
@@ -43,7 +43,7 @@ const (
 //
 // Batches depend only on when calls arrive and leave, on their numbers of valid rows, on the
 // members' availability, and on when earlier rows are decoded, which is padded. They never depend
-// on an answer, and neither do refusals.
+// on an answer, and neither do refusals or cancellations.
 type lane struct {
 	waiting []*waiter
 	running []*batch
@@ -55,10 +55,17 @@ type lane struct {
 	// timedOut is when a call last left at its queue timeout.
 	timedOut time.Time
 	arrivals arrivals
+	hangups  hangups
+	costs    taskCosts
+	// Until lingerUntil, a task waits for the number of calls in returning.
+	returning   int
+	lingerUntil time.Time
 }
 
 // A capacity describes the Brain and the members behind a lane.
 type capacity struct {
+	// tasks reports that the Brain is public.
+	tasks bool
 	// members is at least 1.
 	members int
 	// togetherMin is [client.Session.TogetherMin].
@@ -71,7 +78,7 @@ type capacity struct {
 
 // advance returns the batches that start now. It refuses the calls in them that would be late.
 func (l *lane) advance(now time.Time, c capacity) (started []*batch) {
-	for n, together := l.nextBatch(c); n > 0; n, together = l.nextBatch(c) {
+	for n, together := l.nextBatch(now, c); n > 0; n, together = l.nextBatch(now, c) {
 		if !l.shedLate(now, c, n) {
 			started = append(started, l.take(now, c, n, together))
 		}
@@ -81,9 +88,12 @@ func (l *lane) advance(now time.Time, c capacity) (started []*batch) {
 
 // nextBatch returns the number of waiting calls that may start now, and whether their rows go
 // together.
-func (l *lane) nextBatch(c capacity) (n int, together bool) {
+func (l *lane) nextBatch(now time.Time, c capacity) (n int, together bool) {
 	if len(l.waiting) == 0 {
 		return 0, false
+	}
+	if c.tasks {
+		return l.nextTask(now, c)
 	}
 
 	if first := l.waiting[0]; first.alone {
@@ -110,9 +120,6 @@ func (l *lane) nextBatch(c capacity) (n int, together bool) {
 	}
 
 	least := c.togetherMin
-	if most == 1 {
-		least = math.MaxInt
-	}
 	perMember := min(max(least/4, 1), batchesMax)
 	full := n < len(l.waiting)
 
@@ -163,7 +170,7 @@ func (l *lane) load() (batches, blocks, rows int) {
 func (l *lane) take(now time.Time, c capacity, n int, together bool) *batch {
 	b := &batch{
 		together: together, open: slices.Clone(l.waiting[:n]), callers: make(map[*waiter]bool),
-		reservation: l.waiting[0].reservation,
+		reservation: l.waiting[0].reservation, began: now, tasks: c.tasks,
 	}
 	for _, w := range b.open {
 		w.batch = b
@@ -172,7 +179,11 @@ func (l *lane) take(now time.Time, c capacity, n int, together bool) *batch {
 	}
 
 	b.gauge = l.gaugeFor(b.unanswered, c)
-	b.ticket = b.gauge.Start(now, b.gauge.units(b.unanswered))
+	units := b.gauge.units(b.unanswered)
+	b.ticket = b.gauge.Start(now, units)
+	if c.tasks {
+		b.due = b.gauge.due(now, units)
+	}
 
 	l.waiting = slices.Delete(l.waiting, 0, n)
 	l.running = append(l.running, b)
@@ -182,6 +193,24 @@ func (l *lane) take(now time.Time, c capacity, n int, together bool) *batch {
 // end removes a running batch, of which the members have answered some rows. Those include the rows
 // that the model has refused or withheld.
 func (l *lane) end(now time.Time, b *batch, answered int) {
-	b.gauge.Finish(now, b.ticket, b.gauge.units(answered))
 	l.running = slices.DeleteFunc(l.running, func(other *batch) bool { return other == b })
+	if answered == 0 && len(b.callers) == 0 {
+		b.gauge.Abandon(now, b.ticket)
+		return
+	}
+
+	b.gauge.Finish(now, b.ticket, b.gauge.units(answered))
+	if answered == 0 {
+		return
+	}
+
+	for w := range b.callers {
+		if w.mayHangUp() && !w.caller.hasWithdrawn() {
+			l.hangups.refute(now.Sub(w.arrived))
+		}
+	}
+	if b.tasks {
+		l.costs.answered(answered, now.Sub(b.began))
+		l.expectCallers(now, b)
+	}
 }

@@ -1,8 +1,8 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"math"
 	"sync"
 	"time"
@@ -59,6 +59,8 @@ type waiter struct {
 	caller Caller
 	// adaptive makes the call wait for room in the lane's window.
 	adaptive bool
+	// revocable reports that its rows cost nothing, and may be canceled after they were sent.
+	revocable bool
 	// most bounds the rows of a batch that begins with this call.
 	most int
 	// alone keeps the rows of other calls out of its batch. It is the same for all calls of a lane.
@@ -70,6 +72,8 @@ type waiter struct {
 	reservation *reservation
 	// detach returns a context with the values of the call's own.
 	detach func() (context.Context, context.CancelCauseFunc)
+	// arrived is when it entered the lane.
+	arrived time.Time
 	// batch is nil until the rows are sent.
 	batch *batch
 
@@ -146,7 +150,7 @@ func (s *queues) close() {
 
 // await adds a call to a queue, and returns nil when it is done. A call that has not been sent ends
 // with an error when its caller leaves, or its queue timeout passes. The end of ctx also abandons
-// one that has, which stays paid.
+// one that has, which stays paid. If only its caller leaves, that is up to [lane.desert].
 func (s *queues) await(ctx context.Context, q *queue, w *waiter) error {
 	s.add(q, w)
 
@@ -199,10 +203,14 @@ func (s *queues) shedUnread(b *client.Brain, w *waiter) error {
 	defer s.mu.Unlock()
 
 	q := s.byBrain[b]
-	if q == nil {
+	if q == nil || len(q.laneOf(w).waiting) == 0 {
 		return nil
 	}
-	return q.laneOf(w).shedUnread(clock.System(), q.capacity(w), w)
+
+	// The room in a task can depend on the rows, so that of the waiting calls stands in.
+	l := q.laneOf(w)
+	w.most = l.waiting[0].most
+	return l.shedUnread(clock.System(), q.capacity(w), w)
 }
 
 // withdraw reports whether a call may return before it is done. The last caller to abandon a batch
@@ -210,11 +218,24 @@ func (s *queues) shedUnread(b *client.Brain, w *waiter) error {
 func (s *queues) withdraw(q *queue, w *waiter, cause error, abandon bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	if errors.Is(cause, ErrQueueTimeout) { // A task then starts without waiting for further rows.
+		s.dispatch(q)
+	}
+	if w.batch == nil && w.err != nil {
+		return false // It has just been refused.
+	}
+
 	if w.batch == nil {
 		q.laneOf(w).leave(clock.System(), w, cause)
 		w.reservation.release()
 		return true
-	} else if !abandon {
+	}
+
+	if errors.Is(cause, ErrStopped) {
+		q.laneOf(w).desert(clock.System(), w)
+	}
+	if !abandon {
 		return false
 	}
 	w.batch.remove(w)
@@ -236,14 +257,18 @@ func (s *queues) dispatch(q *queue) {
 
 // capacity returns the present capacity of a call's lane.
 func (q *queue) capacity(w *waiter) capacity {
+	if q.blockRows == 0 {
+		return capacity{tasks: true, members: 1, blockMin: 1, blockRows: w.most}
+	}
+
 	c := capacity{
 		members: 1, togetherMin: q.session.TogetherMin(), garbledRows: q.garbledRows,
-		blockMin: q.session.BlockMin(), blockRows: min(cmp.Or(q.blockRows, w.most), w.most),
+		blockMin: q.session.BlockMin(), blockRows: min(q.blockRows, w.most),
 	}
 	if w.failover {
 		c.members = max(1, q.session.Members())
 	}
-	if w.alone && q.blockRows == 0 || c.blockRows == 1 {
+	if c.blockRows == 1 {
 		c.blockMin = math.MaxInt
 	}
 	return c

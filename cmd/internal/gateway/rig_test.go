@@ -95,6 +95,8 @@ type rig struct {
 	submits, writes atomic.Int32
 	// requests counts all requests of the user, and revocations those that delete a blob.
 	requests, revocations atomic.Int32
+	// cancellations counts the user's requests to cancel a task.
+	cancellations atomic.Int32
 	// beforeRun, if set, sees each question to a member.
 	beforeRun func(req *http.Request)
 	// alter, if set, replaces the node's response to the submission with that number, from 1.
@@ -149,6 +151,9 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 	submit := path == cerberusv1connect.TaskServiceSubmitTaskProcedure
 	if submit || strings.Contains(path, "Upload") || strings.Contains(path, "Voucher") {
 		r.writes.Add(1)
+	}
+	if path == cerberusv1connect.TaskServiceCancelTaskProcedure {
+		r.cancellations.Add(1)
 	}
 	if path == cerberusv1connect.BlobServiceRevokeBlobProcedure {
 		r.revocations.Add(1)

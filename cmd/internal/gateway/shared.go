@@ -34,8 +34,8 @@ func (g *Gateway) AskShared(
 	ctx context.Context, ref string, rows []client.Row, caller Caller,
 ) (answers []client.RowAnswer, _ error) {
 	err := g.withBrain(ctx, ref, "", func(b *client.Brain) (final bool, err error) {
-		// A public Brain runs few tasks at once anyway, and its proofs are cheaper together.
-		adaptive := b.Sealed() && len(rows) <= client.FailoverRowsMax
+		// The stream of a large call to a seal has a window of its own.
+		adaptive := !b.Sealed() || len(rows) <= client.FailoverRowsMax
 		answers, final, err = g.enqueue(ctx, b, &waiter{rows: rows, caller: caller, adaptive: adaptive})
 		return final, err
 	})
@@ -47,7 +47,7 @@ func (g *Gateway) AskShared(
 // costs about as much as answering them.
 func (g *Gateway) Shed(ref string, rows int, caller Caller) error {
 	b := g.opened(ref)
-	if b == nil || !b.Sealed() || rows < 1 || rows > client.FailoverRowsMax {
+	if b == nil || rows < 1 || rows > client.FailoverRowsMax {
 		return nil
 	}
 
@@ -60,6 +60,9 @@ func (g *Gateway) Shed(ref string, rows int, caller Caller) error {
 func (g *Gateway) chooseBatching(b *client.Brain, w *waiter) {
 	w.alone = g.Shareable() || b.OwnKeys()
 	w.failover = g.FailsOver(b, len(w.rows))
+
+	// A seal counts even a free row, and a proof that comes later is not waited for.
+	w.revocable = !b.Sealed() && b.Price() == "" && g.options.Open.Attest != client.AttestLater
 
 	w.most = BatchRowsMax
 	if w.failover {

@@ -38,7 +38,8 @@ func (s *Server) awaitReading(ctx context.Context, c call) error {
 }
 
 // enqueue calls [gateway.Gateway.AskShared] for the caller with the context ctx. If that ends, the
-// rows of a call without a key are no longer paid for. Those that are paid for are finished.
+// rows of a call without a key are no longer paid for, and a free task is canceled. Rows that are
+// paid for are finished.
 //
 //nolint:contextcheck // The questions outlast ctx.
 func (s *Server) enqueue(
@@ -77,6 +78,8 @@ func (s *Server) overloadError(err error) error {
 		return errQueueTimeout(s.config.QueueTimeout)
 	case errors.Is(err, gateway.ErrDeadline):
 		return errWouldBeLate()
+	case errors.Is(err, gateway.ErrOverloaded):
+		return errOverloaded()
 	default:
 		return nil
 	}
@@ -86,6 +89,11 @@ func errWouldBeLate() error {
 	return exhaustedf("busy", "the call cannot be answered before its deadline at the present speed, "+
 		"and was neither sent nor paid for; retry later, with a longer deadline, or with an %s",
 		keyHeader)
+}
+
+func errOverloaded() error {
+	return exhaustedf("busy", "the server is at its limit: the call would wait too long for the "+
+		"nodes, and was neither sent nor paid for; retry later, or send more rows in each call")
 }
 
 // addAbandoned registers the counter of the rows whose callers have left.
