@@ -94,8 +94,7 @@ func (d *derived) layout() squeeze.Block {
 // number.
 //
 // A request that the module or its ranges refuse has an error in its place, and the others are
-// answered. The requests share a gas limit: if the module exhausts it on some of them, the later
-// ones are refused. A document that is not a valid request is an error before anything is sent.
+// answered. A document that is not a valid request is an error before anything is sent.
 func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err error) {
 	defer b.client.conn.Closing(ctx, &err)
 	if err := b.agreed(); err != nil {
@@ -118,7 +117,14 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 			len(requests), b.name, layout.Rows())
 	}
 
-	task, err := b.runTask(ctx, parsed, args, taskOptions{copies: layout.Packed()})
+	return b.askParsed(ctx, parsed, args, layout.Packed(len(parsed)))
+}
+
+// askParsed has one task answer requests that fit into it, with [taskOptions.copies].
+func (b *Brain) askParsed(
+	ctx context.Context, requests []*hostcall.Request, args abi.Args, copies int,
+) (*Replies, error) {
+	task, err := b.runTask(ctx, requests, args, taskOptions{copies: copies})
 	if err != nil {
 		return nil, err
 	}

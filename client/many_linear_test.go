@@ -93,9 +93,9 @@ func TestLinearRows(t *testing.T) {
 		if foreseen, err := b.Tasks(t.Context(), table); len(tasks) != 3 || foreseen != 3 {
 			t.Errorf("%d tasks, of which %d were foreseen; %v", len(tasks), foreseen, err)
 		}
-		singly, err := b.ReadRows(strings.NewReader("x\n1\n1\n"), client.RowOptions{})
+		singly, err := b.ReadRows(strings.NewReader("x\n1\n1\n"), client.RowOptions{Alone: true})
 		if n, _ := b.Tasks(t.Context(), singly); n != 2 || err != nil {
-			t.Errorf("without Together, 2 rows take %d tasks; %v", n, err)
+			t.Errorf("with Alone, 2 rows take %d tasks; %v", n, err)
 		}
 	})
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
 // rowReply is the answer or error for a row that was batched with another.
@@ -15,12 +16,12 @@ type rowReply struct {
 	err    error
 }
 
-// AskRow is [Brain.Ask] for row i of a table. If the table was read with [RowOptions.Together], the
-// task also answers as many of the following rows as the Brain has room for, and the table caches
+// AskRow is [Brain.Ask] for row i of a table. If its rows share tasks (see [RowOptions.Together]),
+// the task also answers as many of the following rows as it has room for, and the table caches
 // their answers for later calls. Each result then reports the traffic and timings of the whole
-// task, and the first reports its price. Such a table is not safe for concurrent use.
+// task, and the first reports its price. Concurrent calls for such a table take turns.
 //
-// A sealed Brain answers such rows in blocks, and each row has the price of a question.
+// A sealed Brain answers rows that go together in blocks, and each row has the price of a question.
 func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error) {
 	if i < 0 || i >= len(table.List) {
 		return nil, fmt.Errorf("%w: row %d is not among the %d of Rows.List; ask a table of OpenRows "+
@@ -32,44 +33,72 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 	return result, err
 }
 
-func (b *Brain) askRow(ctx context.Context, table *Rows, i int) (*Result, error) {
-	if !table.together {
+func (b *Brain) askRow(ctx context.Context, table *Rows, i int) (_ *Result, err error) {
+	if !table.together && b.rowSharing(table) == shareNever {
 		return b.Ask(ctx, table.List[i].Request)
 	}
-	if _, ok := table.ahead[i]; !ok {
+
+	defer b.client.conn.Closing(ctx, &err)
+	if err := table.ahead.asking.LockContext(ctx); err != nil {
+		return nil, err
+	}
+	defer table.ahead.asking.Unlock()
+
+	reply, found := table.ahead.take(b, table, i)
+	if !found {
 		if err := b.way().askAhead(ctx, table, i); err != nil {
 			return nil, err
 		}
+		reply, _ = table.ahead.take(b, table, i)
 	}
-	reply := table.ahead[i]
-	delete(table.ahead, i)
 	return reply.result, reply.err
+}
+
+// rowSharing returns the sharing of [Brain.AskRow]. A table that the caller has made has no cache.
+func (b *Brain) rowSharing(table *Rows) sharing {
+	if table.ahead == nil {
+		return shareNever
+	}
+	return b.sharingOf(new(table.Stream()))
 }
 
 // askAhead has one task answer row i and the rows after it.
 func (b *Brain) askAhead(ctx context.Context, table *Rows, i int) error {
-	places, err := b.Places(ctx, table.List[i].Request)
+	if err := b.agreed(); err != nil {
+		return err
+	}
+	_, args, err := b.parse(table.List[i].Request)
 	if err != nil {
 		return err
 	}
-	if places == 1 {
+
+	how := b.rowSharing(table)
+	layout, err := b.layoutFor(ctx, args, how)
+	if err != nil {
+		return err
+	}
+	rows, requests, err := b.alike(table, i, layout.Rows())
+	if err != nil {
+		return err
+	}
+
+	copies := how.copies(layout, len(rows))
+	if copies == 0 {
 		result, err := b.Ask(ctx, table.List[i].Request)
-		table.ahead[i] = rowReply{result, err}
+		table.ahead.put(b, table, i, rowReply{result, err})
 		return nil
 	}
-	rows, requests, err := b.alike(table, i, places)
-	if err != nil {
-		return err
-	}
-	replies, err := b.AskMany(ctx, requests)
+
+	replies, err := b.askParsed(ctx, requests, args, copies)
 	if err != nil {
 		return err
 	}
 	for k := range replies.List {
 		reply := replies.of(k)
-		if table.ahead[rows[k]] = reply; reply.err == nil {
+		if reply.err == nil {
 			reply.result.Place, replies.Cost = k, Cost{}
 		}
+		table.ahead.put(b, table, rows[k], reply)
 	}
 	return nil
 }
@@ -88,12 +117,13 @@ func (r *Replies) of(k int) rowReply {
 // Tasks returns the number of tasks needed to answer all rows of a table, each of which costs the
 // Brain's price. For a sealed Brain it returns the number of questions.
 func (b *Brain) Tasks(ctx context.Context, table *Rows) (int, error) {
-	return b.StreamTasks(ctx, Stream{Rows: table.All(0), Together: table.together})
+	return b.StreamTasks(ctx, table.Stream())
 }
 
 // StreamTasks is [Brain.Tasks] for a stream, whose rows it reads up to their first error.
 func (b *Brain) StreamTasks(ctx context.Context, table Stream) (int, error) {
 	tasks, index, segment := 0, table.First-1, b.segment(&table)
+	how := b.sharingOf(&table)
 	places, room := make(map[string]int), make(map[string]int)
 	for row, err := range table.Rows {
 		if index++; segment > 0 && index%segment == 0 {
@@ -105,20 +135,27 @@ func (b *Brain) StreamTasks(ctx context.Context, table Stream) (int, error) {
 		if row.Err != nil {
 			continue
 		}
-		if !table.Together || b.sealed != nil {
+		if how == shareNever {
 			tasks++
 			continue
 		}
-		args, err := b.argumentsOf(row.Request)
-		key := args.String()
-		if err == nil && places[key] == 0 {
-			if places[key], err = b.Places(ctx, row.Request); err != nil && !errors.Is(err, ErrUsage) {
-				return 0, err
-			}
-		}
-		if err != nil { // The request is invalid.
+
+		_, args, err := b.parseRow(row)
+		if err != nil {
 			continue
 		}
+
+		key := args.String()
+		if places[key] == 0 {
+			layout, err := b.layoutFor(ctx, args, how)
+			if errors.Is(err, ErrUsage) {
+				continue
+			} else if err != nil {
+				return 0, err
+			}
+			places[key] = layout.Rows()
+		}
+
 		if room[key] == 0 {
 			tasks, room[key] = tasks+1, places[key]
 		}
@@ -127,30 +164,27 @@ func (b *Brain) StreamTasks(ctx context.Context, table Stream) (int, error) {
 	return tasks, nil
 }
 
-// alike returns row i and the later unanswered rows with the same public arguments, up to a limit.
-func (b *Brain) alike(table *Rows, i, most int) (rows []int, requests [][]byte, err error) {
-	args, err := b.argumentsOf(table.List[i].Request)
+// alike returns row i and the later valid rows that have the same public arguments and were never
+// asked, up to a limit.
+func (b *Brain) alike(
+	table *Rows, i, most int,
+) (rows []int, requests []*hostcall.Request, err error) {
+	first, args, err := b.parseRow(table.List[i])
 	if err != nil {
 		return nil, nil, err
 	}
-	for k := i; k < len(table.List) && len(rows) < most; k++ {
+
+	rows, requests = []int{i}, []*hostcall.Request{first}
+	for k := i + 1; k < len(table.List) && len(rows) < most; k++ {
 		row := table.List[k]
-		if _, answered := table.ahead[k]; k > i && (answered || row.Err != nil) {
+		if row.Err != nil || table.ahead.wasAsked(b, k) {
 			continue
 		}
-		if own, err := b.argumentsOf(row.Request); err == nil && own.Equal(args) {
-			rows, requests = append(rows, k), append(requests, row.Request)
+		if request, own, err := b.parseRow(row); err == nil && own.Equal(args) {
+			rows, requests = append(rows, k), append(requests, request)
 		}
 	}
 	return rows, requests, nil
-}
-
-// argumentsOf returns the public arguments of a row. It parses the row only if there can be any.
-func (b *Brain) argumentsOf(request []byte) (abi.Args, error) {
-	if !b.hasPublicFields() {
-		return nil, nil
-	}
-	return b.PublicArguments(request)
 }
 
 func (b *Brain) hasPublicFields() bool {

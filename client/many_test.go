@@ -29,14 +29,20 @@ func lengths(t *testing.T) []byte {
 	return lengthsOf(t, m)
 }
 
-// lengthsOf is [lengths] with the bounds and the vectors of a manifest.
-func lengthsOf(t *testing.T, m *abi.Manifest) []byte {
+// textLength returns code that pushes the length of the request's text.
+func textLength() []byte {
+	return w.Cat(w.I32Const(atText), w.I32Const(4), w.I32Const(0), w.I32Const(0), w.Call(callText))
+}
+
+// lengthsOf is [lengths] with the bounds and the vectors of a manifest. Its encode begins with the
+// code first.
+func lengthsOf(t *testing.T, m *abi.Manifest, first ...byte) []byte {
 	t.Helper()
 	const free = 1024
 	m.Task, m.Answer = abi.TaskRegress, abi.Answer{Numbers: []string{"z"}}
-	length := w.Cat(w.I32Const(atText), w.I32Const(4), w.I32Const(0), w.I32Const(0), w.Call(callText))
+	length := textLength()
 	encode := w.Cat(
-		w.I32Const(free), length, []byte("\xb7"+constHalf+opTimes+opStore),
+		first, w.I32Const(free), length, []byte("\xb7"+constHalf+opTimes+opStore),
 		length, w.I32Const(5), []byte("\x4a"+opIf), // more than 5
 		w.I32Const(free), w.I32Const(free), []byte(opLoad+constLarge+opTimes+opStore+opEnd),
 		trapIfRefused(put(atX, 0, free, 1)),

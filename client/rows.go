@@ -26,7 +26,13 @@ type RowOptions struct {
 	Limit int
 	// Together makes [Brain.AskRow] and [Brain.EvalRows] batch as many rows into one task as the
 	// Brain has room for. A sealed Brain needs [Brain.HasBlocks] for that.
+	//
+	// The rows of a free public Brain share tasks without it too, unless the Brain was opened with
+	// [OpenOptions.Shareable]. If the Brain states no limit of its error, such a task takes only as
+	// many rows as at most double their stated error.
 	Together bool
+	// Alone gives each row a task, and so a proof, of its own. It has no effect with Together.
+	Alone bool
 	// Columns assigns columns to inputs with a different name: its keys are fields, or keys of fields
 	// with several numbers, and its values are names of columns.
 	Columns map[string]string
@@ -87,9 +93,10 @@ type Rows struct {
 	// label names the column of expected answers, and original that of the other model's answers.
 	// Each is empty if its column is absent.
 	label, original string
-	together        bool
-	// ahead has answers to rows that [Brain.AskRow] was not asked about yet.
-	ahead  map[int]rowReply
+	// together and alone are those of [RowOptions].
+	together, alone bool
+	// ahead is nil unless this package has read the table.
+	ahead  *aheadRows
 	blocks *exchange.History
 	// stream replaces List in a result of [Brain.OpenRows].
 	stream *rows.Stream
@@ -113,13 +120,10 @@ func (r *Rows) Requests() (n int) {
 
 // Ahead counts the rows that were asked about together with an earlier one, and whose answers
 // [Brain.AskRow] has not returned yet.
-func (r *Rows) Ahead() int { return len(r.ahead) }
+func (r *Rows) Ahead() int { return r.ahead.count() }
 
 // IsAhead reports whether row i is one of those that [Rows.Ahead] counts.
-func (r *Rows) IsAhead(i int) bool {
-	_, ok := r.ahead[i]
-	return ok
-}
+func (r *Rows) IsAhead(i int) bool { return r.ahead.has(i) }
 
 // KeptCell is a cell that stays on this machine.
 type KeptCell struct{ Column, Text string }
@@ -231,7 +235,7 @@ func newRows(list *rows.List, o RowOptions) *Rows {
 		Columns: list.Columns, Ignored: list.Ignored, Encoding: list.Encoding, Sheets: list.Sheets,
 		Sheet: list.Sheet, Hidden: list.Hidden, Fractions: list.Fractions, Unassigned: list.Unassigned,
 		kept: list.Kept, keptNames: list.KeptNames, original: o.Original, together: o.Together,
-		ahead: make(map[int]rowReply), Warnings: list.Warnings,
+		alone: o.Alone, ahead: newAheadRows(), Warnings: list.Warnings,
 	}
 	if list.Labelled {
 		out.label = "label"

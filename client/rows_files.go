@@ -6,11 +6,11 @@ import (
 
 // ReadFiles makes a table of files that hold one request each, such as pictures. Its one column,
 // "file", has their names. read returns the content of a file; its error ends the reading. Of the
-// options, only Together applies.
+// options, only Together and Alone apply.
 func (b *Brain) ReadFiles(
 	names []string, read func(name string) ([]byte, error), o RowOptions,
 ) (*Rows, error) {
-	out := &Rows{Columns: []string{"file"}, together: o.Together, ahead: make(map[int]rowReply)}
+	out := &Rows{Columns: []string{"file"}, together: o.Together, alone: o.Alone, ahead: newAheadRows()}
 	for i, name := range names {
 		raw, err := read(name)
 		if err != nil {

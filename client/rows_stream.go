@@ -74,7 +74,7 @@ func (r *Rows) Together() bool { return r.together }
 
 // Stream returns all rows as a table for [Brain.AskStream]. The caller must set OnAnswers.
 func (r *Rows) Stream() Stream {
-	return Stream{Rows: r.All(0), Count: r.Len(), Together: r.together}
+	return Stream{Rows: r.All(0), Count: r.Len(), Together: r.together, Alone: r.alone}
 }
 
 // All yields the rows from the first on, and then an error if the text has one. The rows before the

@@ -48,8 +48,8 @@ type Stream struct {
 	// First is the index in the table of the first of Rows, and Count is their number, or 0 if it is
 	// unknown. A long table is spread over more members of a seal.
 	First, Count int
-	// Together is as in [RowOptions].
-	Together bool
+	// Together and Alone are as in [RowOptions]. With a Session, rows share tasks only by Together.
+	Together, Alone bool
 	// Journal, if not empty, is a name of letters and digits under which the client's store records
 	// each task or block, from before its payment until OnAnswers has returned for its rows. If a
 	// stream with the same Journal continues at the first row that OnAnswers did not accept, it
@@ -308,12 +308,14 @@ func (s *stream) interrupted(ctx context.Context) error {
 // next ones.
 func (b *Brain) segment(s *Stream) int {
 	switch {
-	case !s.Together || !b.hasPublicFields():
+	case !b.hasPublicFields() || b.sealed != nil && !s.Together:
 		return 0
-	case s.Journal != "":
+	case s.Journal != "": // It may have shared tasks, even if the new ones are not.
 		return journaledSegmentRows
+	case s.Together || b.sharingOf(s) != shareNever:
+		return segmentRows
 	}
-	return segmentRows
+	return 0
 }
 
 // awaitRoom waits until a job may start at a row, and returns the number of jobs that make calls.

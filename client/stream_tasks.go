@@ -16,9 +16,9 @@ const tasksAtOnce = 4
 
 // publicStream sends the rows of a stream as tasks.
 type publicStream struct {
-	brain    *Brain
-	together bool
-	journal  *journal.Journal
+	brain   *Brain
+	sharing sharing
+	journal *journal.Journal
 	// store is the result of [journal.Journal.StoreID].
 	store string
 	// withdrawn is [Stream.Withdrawn].
@@ -27,6 +27,8 @@ type publicStream struct {
 	mu sync.Mutex
 	// unconfirmed has the tasks that the journal may still need, by the index of their first row.
 	unconfirmed map[int][]byte
+	// rowsMax is the most rows that one of them has had.
+	rowsMax int
 }
 
 // window is 1 for tasks that need much memory, and where a failure would lose the later answers
@@ -34,7 +36,7 @@ type publicStream struct {
 func (p *publicStream) window() int {
 	b := p.brain
 	if b.language != nil || b.manifest.NeedsRerun() ||
-		p.journal == nil && (b.price != "" || !p.together) {
+		p.journal == nil && (b.price != "" || p.sharing == shareNever) {
 		return 1
 	}
 	return tasksAtOnce
@@ -43,14 +45,13 @@ func (p *publicStream) window() int {
 func (*publicStream) pause(context.Context) {}
 
 func (p *publicStream) lookahead(ctx context.Context, first *streamRow) (int, error) {
-	layout, err := p.layout(ctx, first)
+	layout, err := p.brain.layoutFor(ctx, first.args, p.sharing)
 	if err != nil {
 		return 0, err
 	}
-	if p.journal != nil { // The tasks of earlier releases filled all places.
-		return layout.Places, nil
-	}
-	return layout.Rows(), nil
+
+	// An earlier run may have had another layout.
+	return max(layout.Rows(), p.journal.SizeAt(first.index)), nil
 }
 
 func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int, job, error) {
@@ -60,7 +61,7 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 	if err := p.brain.agreed(); err != nil {
 		return 0, nil, err
 	}
-	layout, err := p.layout(ctx, rows[0])
+	layout, err := p.brain.layoutFor(ctx, rows[0].args, p.sharing)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -83,35 +84,14 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 	}, nil
 }
 
-func (p *publicStream) layout(ctx context.Context, first *streamRow) (stated.Layout, error) {
-	if !p.together {
-		return stated.Layout{Places: 1, Copies: 1, RowsMax: 1}, nil
-	}
-	return p.brain.tableLayout(ctx, first.args)
-}
-
 // run resumes the task of a journal entry that was found, or else has new tasks answer the rows.
 func (p *publicStream) run(
 	ctx context.Context, rows []*streamRow, layout stated.Layout, entry journal.Entry, found bool,
 ) ([]part, error) {
-	b, first := p.payingFor(rows), rows[0]
-	if reason := p.cannotResume(entry, layout); found && reason != "" {
-		if found = false; entry.Price != "" {
-			entry.Lost, entry.LostPrice = entry.Lost+1, entry.LostPrice+entry.Amount()
-			b.client.conn.Emit(ctx, journal.PayAgain(len(rows), first.index, reason))
-		}
-	}
-
+	b := p.payingFor(rows)
 	if found {
-		resumed := b
-		if !entry.Unchecked {
-			resumed = b.underCheckedKey()
-		}
-
 		// A recorded task that has failed or was canceled stays so, and was refunded.
-		o := taskOptions{journaled: journaled{entry: entry, resumed: true}}
-		o.copies = layout.With(entry.Copies).Packed()
-		answers, err := p.runTask(ctx, resumed, rows, layout, o)
+		answers, err := p.resume(ctx, b, rows, &entry)
 		if !errors.As(err, new(endedError)) {
 			return partsOf(answers, err)
 		}
@@ -130,6 +110,45 @@ func (p *publicStream) run(
 	return parts, nil
 }
 
+// resume continues the task of a journal entry, with the layout that it had. The error is an
+// [endedError] if the rows need a new task; a lost payment is then added to the entry.
+func (p *publicStream) resume(
+	ctx context.Context, b *Brain, rows []*streamRow, entry *journal.Entry,
+) (answers part, err error) {
+	how := shareFully
+	if entry.Size == 1 && entry.Copies == 0 && (!entry.Key.IsZero() || b.manifest.Bootstraps() &&
+		p.sharing != shareFully) {
+		how = shareNever
+	}
+	layout, err := b.layoutFor(ctx, rows[0].args, how)
+	if err != nil {
+		return nil, err
+	}
+
+	if reason := p.cannotResume(*entry, layout); reason != "" {
+		if entry.Price != "" {
+			entry.Lost, entry.LostPrice = entry.Lost+1, entry.LostPrice+entry.Amount()
+			b.client.conn.Emit(ctx, journal.PayAgain(len(rows), rows[0].index, reason))
+		}
+		return nil, endedError{errors.New(reason)}
+	}
+
+	if !entry.Unchecked {
+		b = b.underCheckedKey()
+	}
+	o := taskOptions{journaled: journaled{entry: *entry, resumed: true}}
+	o.copies = layout.With(entry.Copies).Packed(len(rows))
+	answers, err = p.runTask(ctx, b, rows, o)
+
+	// Earlier releases did not record which Plan a single row had. Nothing is sent for their tasks.
+	isAmbiguous := entry.Size == 1 && entry.Copies == 0 && o.copies > 0 && !b.manifest.Bootstraps()
+	if isAmbiguous && errors.As(err, new(endedError)) {
+		o.copies = 0
+		return p.runTask(ctx, b, rows, o)
+	}
+	return answers, err
+}
+
 func partsOf(one part, err error) ([]part, error) {
 	if err != nil {
 		return nil, err
@@ -142,10 +161,10 @@ func (p *publicStream) runNew(
 	ctx context.Context, b *Brain, rows []*streamRow, layout stated.Layout, old journal.Entry,
 ) (part, error) {
 	index := rows[0].index
-	o := taskOptions{copies: layout.Packed()}
+	o := taskOptions{copies: p.sharing.copies(layout, len(rows))}
 	o.entry = journal.Entry{
 		Size: len(rows), Store: p.store, Price: b.price, Lost: old.Lost, LostPrice: old.LostPrice,
-		Unchecked: b.attest.unchecked(), Copies: layout.Copies,
+		Unchecked: b.attest.unchecked(), Copies: o.copies,
 	}
 	if err := p.journal.SetNonce(index, &o.entry); err != nil {
 		return nil, err
@@ -154,12 +173,12 @@ func (p *publicStream) runNew(
 	if p.journal != nil {
 		o.record = func(entry journal.Entry) error { return p.journal.Write(index, entry) }
 	}
-	return p.runTask(ctx, b, rows, layout, o)
+	return p.runTask(ctx, b, rows, o)
 }
 
 // runTask runs and settles one task, and returns the part that opens it.
 func (p *publicStream) runTask(
-	ctx context.Context, b *Brain, rows []*streamRow, layout stated.Layout, o taskOptions,
+	ctx context.Context, b *Brain, rows []*streamRow, o taskOptions,
 ) (part, error) {
 	task, err := b.runTask(ctx, requestsOf(rows), rows[0].args, o)
 	if err != nil {
@@ -171,7 +190,7 @@ func (p *publicStream) runTask(
 		task.Price = (voucher.Amount(task.Price) + o.entry.LostPrice).String()
 	}
 
-	p.confirm(ctx, rows[0].index, layout.Places, task.sent.unconfirmed)
+	p.confirm(ctx, rows[0].index, len(rows), task.sent.unconfirmed)
 	return func(ctx context.Context) ([]RowAnswer, error) { return p.open(ctx, task) }, nil
 }
 
@@ -202,14 +221,15 @@ func (p *publicStream) cannotResume(entry journal.Entry, layout stated.Layout) s
 // confirm notes a task, and lets the cluster discard those whose rows must have been delivered,
 // because they are further back than any backlog. The time of that call does not depend on the
 // caller.
-func (p *publicStream) confirm(ctx context.Context, index, places int, task []byte) {
+func (p *publicStream) confirm(ctx context.Context, index, rows int, task []byte) {
 	if task == nil {
 		return
 	}
 	var batch [][]byte
 	p.mu.Lock()
-	if p.unconfirmed[index] = task; len(p.unconfirmed)%confirmBatch == 0 {
-		backlog := outputBacklog + 2*journaledSegmentRows + (tasksAtOnce+decodeBacklog+1)*places
+	p.unconfirmed[index], p.rowsMax = task, max(p.rowsMax, rows)
+	if len(p.unconfirmed)%confirmBatch == 0 {
+		backlog := outputBacklog + 2*journaledSegmentRows + (tasksAtOnce+decodeBacklog+1)*p.rowsMax
 		for first, id := range p.unconfirmed {
 			if first < index-backlog && len(batch) < confirmBatch {
 				batch = append(batch, id)

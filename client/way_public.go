@@ -77,8 +77,8 @@ func (w publicWay) askAhead(ctx context.Context, table *Rows, i int) error {
 
 func (w publicWay) newPlanner(table Stream, log *journal.Journal, _ []control) jobPlanner {
 	return &publicStream{
-		brain: w.brain, together: table.Together, journal: log, unconfirmed: make(map[int][]byte),
-		store: log.StoreID(), withdrawn: table.Withdrawn,
+		brain: w.brain, sharing: w.brain.sharingOf(&table), journal: log, store: log.StoreID(),
+		withdrawn: table.Withdrawn, unconfirmed: make(map[int][]byte),
 	}
 }
 

@@ -63,14 +63,9 @@ func (w sealedWay) askAhead(ctx context.Context, table *Rows, i int) (err error)
 		return err
 	}
 
-	parsed, _, err := b.parseAll(requests)
-	if err != nil {
-		return err
-	}
-
-	answers, err := b.askBlock(ctx, parsed, true, table.blocks)
+	answers, err := b.askBlock(ctx, requests, true, table.blocks)
 	for k, a := range answers {
-		table.ahead[rows[k]] = rowReply{a.Result, a.Err}
+		table.ahead.put(b, table, rows[k], rowReply{a.Result, a.Err})
 	}
 	return err
 }

@@ -17,7 +17,13 @@ type Layout struct {
 	Places, Copies int
 	// RowsMax is the number of rows whose scores one key may open.
 	RowsMax int
+	// Spreads makes further copies of the places that a task with fewer rows would leave empty. It
+	// suits only the rows of one caller, because their stated error then tells their number.
+	Spreads bool
 }
+
+// defaultGrowthMax is the factor by which [Near] lets the stated error of a row grow.
+const defaultGrowthMax = 2
 
 // KeyScoresMax returns the number of rounded scores that a renewed key may open. A row with more
 // has a key of its own, so its scores can expose no other row.
@@ -45,12 +51,17 @@ func (l Layout) Rows() int { return min(l.Places/l.Copies, l.RowsMax) }
 // one question.
 func (l Layout) Alone() bool { return l.Places/l.Copies < 2 }
 
-// Packed returns the copies of each row in the Plan for many questions, or 0 if it is asked alone.
-func (l Layout) Packed() int {
-	if l.Alone() {
+// Packed returns the copies of each of a task's rows in the Plan for many questions, or 0 if each
+// is asked alone.
+func (l Layout) Packed(rows int) int {
+	switch {
+	case l.Alone():
 		return 0
+	case l.Spreads:
+		return l.Places / rows
+	default:
+		return l.Copies
 	}
-	return l.Copies
 }
 
 // With returns the layout with the copies that a task has recorded, which may be any number.
@@ -62,10 +73,44 @@ func (l Layout) With(copies int) Layout {
 // Within returns the layout with the most rows whose stated error is within the limits of the
 // outputs, for a Plan for many questions. If there is none, the result is [Layout.Alone].
 //
-// Places that a full task would leave empty become further copies. Those of a task with fewer rows
-// stay unused: its stated error would tell one caller of a server how many rows the others sent.
+// Places that a full task would leave empty become further copies.
 func Within(
 	limits map[string]float64, m *abi.Manifest, args abi.Args, c *fhe.Compiled,
+) (Layout, error) {
+	return densest(limits, m, args, c, func(g *Grids) map[string]float64 { return g.Proven })
+}
+
+// Near is [Within] for a Brain that states no limits. Its rows get at most twice the error of a
+// single question, whose grids are alone. rerun reports that the client runs each task too.
+func Near(
+	alone *Grids, rerun bool, m *abi.Manifest, args abi.Args, c *fhe.Compiled,
+) (Layout, error) {
+	// Proofs that are precise enough for a single question must remain so for a table.
+	steps := func(g *Grids) map[string]float64 {
+		switch {
+		case rerun:
+			return g.Honest
+		case alone.Coarse:
+			return g.Steps()
+		default:
+			return g.Proven
+		}
+	}
+
+	limits := Whole(m.OutputsFor(args), Rounded(steps(alone)))
+	for name := range limits {
+		limits[name] *= defaultGrowthMax
+	}
+
+	l, err := densest(limits, m, args, c, steps)
+	l.Spreads = !rerun && !alone.Coarse // Copies narrow only the proven bound.
+	return l, err
+}
+
+// densest is [Within] for scores that are rounded to the given steps.
+func densest(
+	limits map[string]float64, m *abi.Manifest, args abi.Args, c *fhe.Compiled,
+	steps func(*Grids) map[string]float64,
 ) (l Layout, err error) {
 	outputs := m.OutputsFor(args)
 	l = Dense(c.Plan.Params, outputs, max(c.Places, 1))
@@ -76,7 +121,7 @@ func Within(
 			err = failed
 			return true
 		}
-		return keeps(Whole(outputs, Rounded(g.Proven)), limits)
+		return keeps(Whole(outputs, Rounded(steps(g))), limits)
 	})
 
 	l.Copies = l.Places / l.Rows()

@@ -73,7 +73,10 @@ export interface AskOptions extends DescribeOptions {
 }
 
 export interface RowsOptions extends AskOptions {
-  /** Whether rows share tasks, and so proofs and prices; true by default. */
+  /**
+   * Rows share tasks, and so proofs and prices, unless this is false. If it is true, a free Brain's
+   * tasks are filled even if that more than doubles the stated error.
+   */
   together?: boolean | undefined
   /** The column of each field that has another name than its column. */
   columns?: Readonly<Record<string, string>> | undefined

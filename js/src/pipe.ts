@@ -128,7 +128,7 @@ export class Pipe {
     if (!call) return
     if (message.event !== undefined) {
       if (message.event === 'text') call.stream?.onText?.(message.text ?? '')
-      if (message.event === 'wait' || message.event === 'warning') {
+      if (['wait', 'warning', 'notice'].includes(message.event)) {
         process.emitWarning(message.text ?? '', 'CerberusWarning')
       }
       if (message.event === 'progress') {

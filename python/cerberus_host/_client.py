@@ -23,7 +23,15 @@ from cerberus_host._errors import (
 )
 from cerberus_host._lists import frame_of_screening, has_time, read_key, read_keys
 from cerberus_host._model import Errors, Model, checked_errors
-from cerberus_host._options import addresses, amount, garbled_mode, path, seconds, switch
+from cerberus_host._options import (
+    addresses,
+    amount,
+    garbled_mode,
+    path,
+    seconds,
+    switch,
+    together_field,
+)
 from cerberus_host._pipe import Message, Session
 from cerberus_host._process import StrPath, find_program, run_command
 from cerberus_host._progress import Bar, is_watched
@@ -291,21 +299,21 @@ class Client(CertificateCalls):
         table: Any,
         *,
         errors: Errors = "raise",
-        together: bool = True,
+        together: bool | None = None,
         controls: Controls | None = None,
     ) -> list[Answer | RowError]:
         """Ask about each row of a DataFrame or a list of dicts, as `cerberus ask NAME @FILE` does.
 
         With errors="coerce", a refused row has a RowError in place of its answer. Rows share
-        tasks, proofs and prices unless together is false. The rows of a sealed Brain share blocks,
-        and each has the price of a question. controls is as in `ask`.
+        tasks, proofs and prices unless together is false. If it is true, a free Brain's tasks are
+        filled even if that more than doubles the stated error. The rows of a sealed Brain share
+        blocks, and each has the price of a question. controls is as in `ask`.
         """
         read = read_table(table)
         if read.index and not read.named:
             raise UsageError("the rows have no column names; pass dicts, or use model(name)")
-        return self._rows(
-            name, read, errors, quiet=False, together=together, **control_fields(controls)
-        )
+        fields: dict[str, Any] = {**together_field(together), **control_fields(controls)}
+        return self._rows(name, read, errors, quiet=False, **fields)
 
     @overload
     def screen(self, name: str, keys: Frame, **options: Unpack[ScreenOptions]) -> Any: ...
@@ -332,14 +340,24 @@ class Client(CertificateCalls):
         is_frame = hasattr(keys, "columns") and not hasattr(keys, "to_frame")
         return frame_of_screening(found, keys) if is_frame else found
 
-    def model(self, name: str, /, *, classes: Iterable[Any] | None = None, **fixed: Any) -> Model:
+    def model(
+        self,
+        name: str,
+        /,
+        *,
+        classes: Iterable[Any] | None = None,
+        together: bool | None = None,
+        **fixed: Any,
+    ) -> Model:
         """Return a Brain as a fitted scikit-learn estimator.
 
         Labels that spell numbers are returned as numbers; pass the trained model's classes_ as
-        classes for any other type. Further arguments are fields that all rows share, such as
-        exam="heart".
+        classes for any other type. together is as in `rows`. Further arguments are fields that all
+        rows share, such as exam="heart".
         """
-        return Model(self, self.describe(name), fixed, classes)
+        model = Model(self, self.describe(name), fixed, classes)
+        model._together = together_field(together)
+        return model
 
     def find(self, words: str = "", *, limit: int = 5) -> list[Match]:
         """Return the Brains, libraries and lists nearest to some words, which no node sees."""

@@ -38,6 +38,7 @@ class Model:
     # Models that an earlier release has pickled lack these attributes.
     _controls: Mapping[str, str] = {}
     _lengths: Mapping[str, int] = {}
+    _together: Mapping[str, bool] = {}
     _long_blocks = True
     _garbled: str | None = None
     _cache: str | None = None
@@ -205,6 +206,7 @@ class Model:
     def _fields(self) -> dict[str, Any]:
         """Return the fields that all calls of "rows" share."""
         fields: dict[str, Any] = {"module": self.description.module, **self._controls}
+        fields |= self._together
         if self._garbled:
             fields["garbled"] = self._garbled
         if self._cache:

@@ -47,6 +47,11 @@ def switch(name: str, value: object) -> bool:
     return value
 
 
+def together_field(value: object) -> dict[str, bool]:
+    """Return the field of a call for the option together, whose None is left to the program."""
+    return {} if value is None else {"together": switch("together", value)}
+
+
 def garbled_mode(value: object) -> str:
     """Return a value of the option garbled. True is refused, since it could mean two modes."""
     if value not in ("auto", "always", "never"):

@@ -90,7 +90,7 @@ class Pipe:
                     vars(err)["partial"] = read_partial(reply)
                     raise
                 replied = "event" not in message
-                if message.get("event") == "wait":
+                if message.get("event") in ("wait", "notice"):
                     logging.getLogger("cerberus_host").warning("%s", message["text"])
                     continue
                 yield message

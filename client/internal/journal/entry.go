@@ -56,7 +56,8 @@ type Entry struct {
 	LostPrice typed.Amount `json:"lost_price,omitempty"`
 	// Store identifies the store with the key of a task: see [Journal.StoreID].
 	Store string `json:"store,omitempty"`
-	// Copies is the number of places that each row takes in a task; 0 means 1.
+	// Copies is the number of places that each row takes in the Plan for many questions. It is 0
+	// with the Plan for one, and in all entries of releases up to 0.8.0.
 	Copies int `json:"copies,omitempty"`
 	// Unchecked reports that a task is under the key for unchecked answers.
 	Unchecked bool `json:"unchecked,omitempty"`

@@ -156,6 +156,16 @@ func (j *Journal) Find(rows int, index func(i int) int) (e Entry, n int, found b
 	return e, n, false
 }
 
+// SizeAt returns the number of rows of the entry that begins at a row, or 0.
+func (j *Journal) SizeAt(index int) int {
+	if j == nil {
+		return 0
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.entries[index].Size
+}
+
 // Skipped returns the payments of an entry at a delivered row that no block has looked up, because
 // a change of the input has moved the blocks' boundaries. It warns of them.
 func (j *Journal) Skipped(ctx context.Context, index int) (questions int, price typed.Amount) {

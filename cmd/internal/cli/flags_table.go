@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,8 +24,9 @@ type RowFlags struct {
 // Add adds the flags of [RowFlags.AddReading], and those that say how to ask about the rows.
 func (f *RowFlags) Add(c *cobra.Command) {
 	f.AddReading(c)
-	c.Flags().BoolVar(&f.Together, "together", false,
-		"batch rows into one task, with one proof and one price (default for seals and chats)")
+	together := c.Flags().VarPF(togetherFlag{&f.RowOptions}, "together", "",
+		"fill each task with rows, also at a price or a larger error; =false asks each row alone")
+	together.NoOptDefVal = "true"
 	c.Flags().BoolVar(&f.Strict, "strict", false, "exit with status 6 if any row has no answer")
 }
 
@@ -55,6 +57,29 @@ func AddFileFlags(c *cobra.Command, encoding, sheet *string) {
 	c.Flags().StringVar(encoding, "encoding", "", "encoding of a non-UTF-8 file (default: detected)")
 	c.Flags().StringVar(sheet, "sheet", "", "sheet of a workbook (default: detected)")
 }
+
+// togetherFlag is a switch whose false differs from its absence.
+type togetherFlag struct{ options *client.RowOptions }
+
+// Set implements pflag.Value.
+func (f togetherFlag) Set(text string) error {
+	together, err := strconv.ParseBool(text)
+	if err != nil {
+		return errors.New("write true or false")
+	}
+
+	f.options.Together, f.options.Alone = together, !together
+	return nil
+}
+
+// String implements pflag.Value.
+func (f togetherFlag) String() string { return strconv.FormatBool(f.options.Together) }
+
+// Type implements pflag.Value.
+func (togetherFlag) Type() string { return "bool" }
+
+// IsBoolFlag tells pflag that the flag needs no value.
+func (togetherFlag) IsBoolFlag() bool { return true }
 
 // ColumnsFlag collects the values of --column. A column's name can contain commas, so the flag is
 // repeated.

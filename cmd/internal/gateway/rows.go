@@ -23,8 +23,8 @@ type Table struct {
 	// Name, Module and Consent are as in [Question].
 	Name, Module string
 	Consent      *Consent
-	// Data is a file that [client.Brain.ReadRows] reads with Options. If Options.Together is set, a
-	// task answers as many rows as the Brain has room for, which is one for some Brains.
+	// Data is a file that [client.Brain.ReadRows] reads with Options. Unless Options.Alone is set,
+	// its rows share tasks or blocks if the Brain has room for that.
 	Data    []byte
 	Options client.RowOptions
 	// Read, if not nil, is a table that the version Module has read. It replaces Data.
@@ -47,6 +47,8 @@ type Table struct {
 	Journal, JournalDir string
 	// Controls, if not nil, are hidden among the rows.
 	Controls *Controls
+	// OnSaving is the callback of [NoteSaving], or nil. It is called before anything is paid.
+	OnSaving func(Saving) error
 	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
 	OnAsked func(done, total int)
 	// OnBlocks, if not nil, receives that number with the status of the long blocks that are under
@@ -123,6 +125,9 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		if err != nil {
 			return false, err
 		}
+		if err := NoteSaving(ctx, b, t.stream(table), tasks, t.OnSaving); err != nil {
+			return false, err
+		}
 		of, err := g.pricedTable(ctx, b)
 		if err != nil {
 			return false, err
@@ -165,15 +170,10 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 	return sheet, nil
 }
 
-// CanShare reports whether a Brain can answer rows together, in a task or in a block.
-func CanShare(b *client.Brain) bool {
-	return !b.Manifest().IsLanguage() && (!b.Sealed() || b.HasBlocks())
-}
-
 func (t *Table) read(ctx context.Context, b *client.Brain) (table *client.Rows, err error) {
 	if table = t.Read; table == nil {
 		options := t.Options
-		options.Together = options.Together && CanShare(b)
+		options.Together = options.Together && canShare(b) || !options.Alone && NeedsTogether(b)
 		table, err = b.ReadRows(bytes.NewReader(t.Data), options)
 		if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeTooLarge &&
 			bytes.HasPrefix(t.Data, []byte("{")) && bytes.Count(t.Data, []byte("\n")) <= wideRowsMax {
@@ -235,18 +235,18 @@ func (t *Table) Selected(table *client.Rows) iter.Seq2[client.Row, error] {
 
 // stream returns the selected rows of a table as a stream without callbacks.
 func (t *Table) stream(table *client.Rows) client.Stream {
-	return client.Stream{
-		Rows: t.Selected(table), First: t.First, Count: cmp.Or(t.Count, table.Len()),
-		Together: table.Together(), Journal: t.Journal, JournalDir: t.JournalDir, Stop: t.Stop,
-		Controls: t.controls,
-	}
+	s := table.Stream()
+	s.Rows, s.First, s.Count = t.Selected(table), t.First, cmp.Or(t.Count, table.Len())
+	s.Journal, s.JournalDir = t.Journal, t.JournalDir
+	s.Stop, s.Controls = t.Stop, t.controls
+	return s
 }
 
 // tasks returns the number of tasks or questions for the selected rows. Unless a pass over the rows
 // is cheap or necessary, it assumes that all are valid.
 func (t *Table) tasks(ctx context.Context, b *client.Brain, table *client.Rows) (int, error) {
 	s := t.stream(table)
-	if table.List == nil && (b.Sealed() || !s.Together) {
+	if table.List == nil && (b.Sealed() || s.Alone && !s.Together) {
 		return s.Count, nil
 	}
 	return b.StreamTasks(ctx, s)

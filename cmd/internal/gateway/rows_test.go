@@ -16,7 +16,8 @@ import (
 
 func table(rows string, together bool) gateway.Table {
 	return gateway.Table{
-		Name: "squares", Data: []byte("text\n" + rows), Options: client.RowOptions{Together: together},
+		Name: "squares", Data: []byte("text\n" + rows),
+		Options: client.RowOptions{Together: together, Alone: !together},
 	}
 }
 

@@ -23,10 +23,10 @@ func askArguments(
 	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, args []string,
 	first input.Source, f *askFlags,
 ) (err error) {
-	// Blocks change no row's fields or price. Shared tasks do, so they need the flag, except for the
-	// Brains of conversations, whose tables have always had them.
-	if !c.Flags().Changed("together") {
-		f.rows.Together = brain.HasBlocks() || !brain.Sealed() && input.ReadsConversations(brain)
+	// Blocks change no row's fields or price. The shared tasks of a priced Brain do, so they need the
+	// flag, except for conversations, whose tables have always had them.
+	if !c.Flags().Changed("together") && (brain.Sealed() || input.ReadsConversations(brain)) {
+		f.rows.Together = gateway.NeedsTogether(brain)
 	}
 
 	switch {

@@ -207,12 +207,7 @@ func (t *tableRun) askCorrected(ctx context.Context) error {
 func (t *tableRun) ask(
 	ctx context.Context, job gateway.Table, earlier int,
 ) (*gateway.Sheet, error) {
-	terminal := cli.IsTerminal(t.env.Err)
-	if terminal {
-		if err := t.suggestTogether(ctx); err != nil {
-			return nil, err
-		}
-	}
+	job.OnSaving = func(s gateway.Saving) error { return t.env.NoticeLine(s.Text("--together")) }
 
 	ctx, stop := cli.WithHangup(ctx)
 	defer stop()
@@ -230,10 +225,6 @@ func (t *tableRun) ask(
 	t.showProgress(&job, earlier)
 	sheet, err := t.conn.Gateway.Rows(work, job)
 	t.conn.Progress.Rows(0, 0)
-
-	if errors.Is(err, client.ErrPrice) && !terminal {
-		err = errors.Join(err, t.suggestTogether(ctx))
-	}
 	return sheet, err
 }
 
@@ -257,14 +248,4 @@ func (t *tableRun) showProgress(job *gateway.Table, earlier int) {
 		progress.Paid(t.Progress.Cost, len(rows))
 		return err
 	}
-}
-
-// suggestTogether prints a notice if --together would make a long table much faster and cheaper.
-func (t *tableRun) suggestTogether(ctx context.Context) error {
-	places := t.UnusedPlaces(ctx)
-	if places == 0 {
-		return nil
-	}
-	return t.env.NoticeLine(fmt.Sprintf("with --together, one task and one price would answer up "+
-		"to %d rows", places))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/client/admin"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -123,6 +124,13 @@ func eval(
 	}
 
 	tasks, err := brain.Tasks(ctx, table)
+	if err != nil {
+		return err
+	}
+
+	err = gateway.NoteSaving(ctx, brain, table.Stream(), tasks, func(s gateway.Saving) error {
+		return env.NoticeLine(s.Text("--together"))
+	})
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,12 @@ func (h Calls) rows(ctx context.Context, c *Call) (any, error) {
 	t := gateway.Table{
 		Name: c.Name, Module: c.Module, Language: c.Language, Data: []byte(c.Table), Strict: c.Strict,
 		Options: client.RowOptions{
-			Together: valueOr(c.Together, true), Columns: c.Columns, Ignore: c.Ignore, Decimal: c.Decimal,
+			Together: valueOr(c.Together, false), Alone: !valueOr(c.Together, true),
+			Columns: c.Columns, Ignore: c.Ignore, Decimal: c.Decimal,
+		},
+		OnSaving: func(s gateway.Saving) error {
+			emit(ctx, message{Event: "notice", Text: s.Text(`the option "together"`)})
+			return nil
 		},
 		Stop: c.stop,
 	}

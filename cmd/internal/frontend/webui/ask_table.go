@@ -184,7 +184,7 @@ func (t *table) read() error {
 		return err
 	}
 
-	t.header, t.options.Together = h, gateway.CanShare(t.brain)
+	t.header, t.options.Together = h, gateway.NeedsTogether(t.brain)
 	t.rows, err = t.brain.ReadRows(bytes.NewReader(t.raw), t.options)
 	return err
 }

@@ -210,37 +210,6 @@ func (r *Run) Protocols() gateway.Protocols {
 	return gateway.Protocols{CKKS: p.Rows - p.Refused - p.Garbled, Garbled: p.Garbled}
 }
 
-// longRows is the number of valid rows from which shared tasks are worth suggesting.
-const longRows = 20
-
-// UnusedPlaces returns how many rows one task could answer, if the table is long and each of its
-// rows gets a task of its own. Otherwise it returns 0.
-func (r *Run) UnusedPlaces(ctx context.Context) int {
-	if r.options.Rows.Together || r.Brain.Sealed() {
-		return 0
-	}
-
-	valid := 0
-	for row, err := range r.selected() {
-		if err != nil || row.Err != nil {
-			continue
-		}
-
-		valid++
-		if valid < longRows {
-			continue
-		}
-
-		places, err := r.Brain.Places(ctx, row.Request)
-		if err != nil || places <= 1 {
-			return 0
-		}
-		return places
-	}
-
-	return 0
-}
-
 // layout returns the columns of the result, with those of the table that have the given indices.
 // fixed reports that they do not depend on the answers.
 func (r *Run) layout(ctx context.Context, copied []int) (_ csvask.Layout, fixed bool, _ error) {
