@@ -49,9 +49,9 @@
 // # Tables
 //
 // [Brain.ReadRows] reads a table from CSV, xlsx or JSON, and [Brain.AskRow] answers one of its
-// rows. [RowOptions.Together] batches many rows into each task. For a table of any length,
-// [Brain.OpenRows] reads CSV or JSON Lines as a stream, and [Brain.AskStream] answers it in
-// constant memory.
+// rows. The rows of a free public Brain share tasks, and [RowOptions.Together] batches those of
+// any other. For a table of any length, [Brain.OpenRows] reads CSV or JSON Lines as a stream, and
+// [Brain.AskStream] answers it in constant memory.
 //
 // # Libraries
 //

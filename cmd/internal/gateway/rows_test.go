@@ -1,6 +1,7 @@
 package gateway_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"math"
@@ -38,6 +39,37 @@ func TestRowsReserveAllTasks(t *testing.T) {
 	_, err = g.Rows(t.Context(), two)
 	r.check(err)
 	r.wantSpent(g, "0.1")
+}
+
+func TestSavingIsNotedBeforeThePrice(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "0.05"})
+	b, err := g.Current(t.Context(), "squares")
+	r.check(err)
+
+	const saving = "this table takes 3 tasks; with --together it would take 1, and cost 0.05 units " +
+		"instead of 0.15"
+	for alone, want := range map[bool]string{false: saving, true: ""} {
+		three, noted := table("a\nab\nabc\n", false), ""
+		three.Read, err = b.ReadRows(bytes.NewReader(three.Data), client.RowOptions{Alone: alone})
+		r.check(err)
+		three.OnSaving = func(s gateway.Saving) error {
+			noted = s.Text("--together")
+			return nil
+		}
+
+		_, err = g.Rows(t.Context(), three)
+		if wantCode(t, err, gateway.CodeBudget); noted != want {
+			t.Errorf("alone %t: noted %q", alone, noted)
+		}
+	}
+
+	// Front ends that pass the text of a table have always paid once for the rows of a task.
+	sheet, err := g.Rows(t.Context(), gateway.Table{Name: "squares", Data: []byte("text\na\nab\n")})
+	if err != nil || sheet.Tasks != 1 {
+		t.Errorf("got %+v, %v", sheet, err)
+	}
 }
 
 func TestRefusedRows(t *testing.T) {

@@ -183,7 +183,7 @@ class EstimatorTest(Case):
 
     def test_equals_the_command_line(self):
         """256 rows get the answers of `cerberus ask --together`, in as many tasks."""
-        model = shared_client().model("medical", exam="heart")
+        model = shared_client().model("medical", together=True, exam="heart")
         random = np.random.default_rng(4)
         X = pd.DataFrame(columns=model.feature_names_in_, index=range(256)).assign(
             exam="heart", age=random.integers(30, 75, 256), thalach=random.integers(90, 190, 256)

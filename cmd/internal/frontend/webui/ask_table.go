@@ -35,6 +35,9 @@ const (
 	columnFeeds = "to:"
 )
 
+// The values of the control for [client.RowOptions.Together].
+const tasksPrecise, tasksFilled = "precise", "filled"
+
 // table is a file that waits until the user has reviewed its rows. It is never changed: each
 // reading makes a new one, with a new id.
 type table struct {
@@ -63,7 +66,8 @@ type tableView struct {
 	Warnings []string
 	// ID, File and Name are those of the table that was read.
 	ID, File, Name string
-	// Settings are the sheet, the encoding and the decimal separator, where there is a choice.
+	// Settings are the sheet, the encoding, the decimal separator and the sharing of tasks, where
+	// there is a choice.
 	Settings []field
 	// Columns have a sample cell as their Help. Open reports that they need or had attention.
 	Columns []field
@@ -134,6 +138,7 @@ func (s *Server) postColumns(v *visit) (part, error) {
 	t := *old
 	t.options = client.RowOptions{
 		Sheet: values["sheet"], Encoding: values["encoding"], Decimal: values["decimal"],
+		Together: values["together"] == tasksFilled,
 	}
 	h := t.header
 	if h == nil || t.options.Sheet != "" && t.options.Sheet != h.Sheet ||
@@ -184,7 +189,8 @@ func (t *table) read() error {
 		return err
 	}
 
-	t.header, t.options.Together = h, gateway.NeedsTogether(t.brain)
+	t.header = h
+	t.options.Together = t.options.Together || gateway.NeedsTogether(t.brain)
 	t.rows, err = t.brain.ReadRows(bytes.NewReader(t.raw), t.options)
 	return err
 }
@@ -202,6 +208,7 @@ func (s *Server) showTable(v *visit, t table, fault error, open bool) (part, err
 	}
 	p, _ := errors.AsType[client.Problem](fault)
 	view.Settings = s.tableSettings(lang, &t, p.Values["kind"])
+	view.Settings = append(view.Settings, s.sharingSetting(v.Context(), lang, &t)...)
 	if t.header != nil && p.Values["kind"] != ingest.CodeSheet {
 		s.describeColumns(lang, &t, p, &view)
 	}
@@ -284,6 +291,32 @@ func (s *Server) tableSettings(lang string, t *table, kind string) []field {
 			".": s.words.text(lang, "table.point"), ",": s.words.text(lang, "table.comma"),
 		})
 	}
+	return list
+}
+
+// sharingSetting returns the control that fills the tasks of a free Brain, if that saves any.
+func (s *Server) sharingSetting(ctx context.Context, lang string, t *table) (list []field) {
+	if t.rows == nil || gateway.NeedsTogether(t.brain) {
+		return nil
+	}
+
+	chosen, stream := tasksPrecise, t.rows.Stream()
+	if stream.Together {
+		chosen, stream.Together = tasksFilled, false
+	}
+
+	// Asking the rows reports these errors.
+	tasks, _ := t.brain.StreamTasks(ctx, stream)
+	_ = gateway.NoteSaving(ctx, t.brain, stream, tasks, func(saving gateway.Saving) error {
+		e := field{Name: "together", ID: "together", Value: chosen}
+		e.Label, e.Values = s.words.text(lang, "table.sharing"), map[string]string{
+			tasksPrecise: s.words.text(lang, "table.precise", saving.Tasks),
+			tasksFilled:  s.words.text(lang, "table.filled", saving.Together),
+		}
+		e.choose([]string{tasksPrecise, tasksFilled}, false)
+		list = []field{e}
+		return nil
+	})
 	return list
 }
 

@@ -20,7 +20,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/stated/statedtest"
 )
 
 // tableVisitor returns a visitor of a node whose Brain "square" takes a review and two numbers.
@@ -94,6 +96,35 @@ func (v *visitor) wantRequests(want ...string) {
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		v.tb.Errorf("got the requests %q, want %q", got, want)
+	}
+}
+
+func TestTableOffersFullTasks(t *testing.T) {
+	setup := hosttest.Setup(t)
+	node := hosttest.Start(t, time.Now, func(o *host.Options) { o.Setup = setup })
+	m := statedtest.Manifest("square", abi.ErrorsBounded)
+	m.Outputs[0].ErrorPPM = 1 // The error of a proof then decides how many rows share a task.
+	node.Install(1, statedtest.Module(t, m, 0))
+
+	c, err := client.New(client.Config{
+		Node: node.URL, Store: client.NewMemStore(), AllowInsecureParams: true,
+		AllowDevelopmentSetup: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	v := newVisitor(t)
+	v.server.client = c
+
+	page := v.chooseTable("share\n" + strings.Repeat("0.5\n", 20))
+	if v.server.ask.table.rows.Together() || !strings.Contains(page, "faster (tasks: 1)") {
+		t.Fatalf("the first reading is %s", page)
+	}
+
+	page = v.choose(page, "together", tasksFilled)
+	if !v.server.ask.table.rows.Together() || !strings.Contains(page, `value="filled" selected`) {
+		t.Errorf("the second reading is %s", page)
 	}
 }
 
