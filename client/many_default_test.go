@@ -67,9 +67,9 @@ func TestDefaultTableAtMostDoublesTheError(t *testing.T) {
 	t.Parallel()
 	const rows = 15
 
-	// Nearly all of the stated error is that of encryption.
+	// All of the stated error is that of encryption.
 	m := statedtest.Manifest("fine", abi.ErrorsBounded)
-	m.Outputs[0].ErrorPPM = 1
+	m.Outputs[0].ErrorPPM = 0
 	node, _ := spiedNode(t, statedtest.Module(t, m, 0))
 
 	// growth returns the largest error of a table's rows, relative to that of a single question.

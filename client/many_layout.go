@@ -41,7 +41,7 @@ func (b *Brain) sharingOf(table *Stream) sharing {
 // copies returns [taskOptions.copies] for a new task with some rows.
 func (how sharing) copies(layout stated.Layout, rows int) int {
 	if how == sharePrecisely && rows == 1 {
-		return 0 // The Plan for many questions would save nothing, and is less precise.
+		return 0 // The Plan for many questions would save no task, and can be less precise.
 	}
 	return layout.Packed(rows)
 }

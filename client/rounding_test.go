@@ -214,7 +214,9 @@ func TestEvalGoesOnAfterARefusedScore(t *testing.T) {
 		spoil = func(fhe.Ciphertext) {}
 	})
 
-	report, err := b.Eval(t.Context(), strings.NewReader("text,label\na,yes\nb,yes\n"), 0, nil)
+	rows := strings.NewReader("text,label\na,yes\nb,yes\n")
+	table := orPanic(b.ReadRows(rows, client.RowOptions{Alone: true}))
+	report, err := b.EvalRows(t.Context(), table, nil)
 	if err != nil || report.Rows != 1 || len(report.Refused) != 1 {
 		t.Errorf("got %+v, %v", report, err)
 	}

@@ -103,7 +103,7 @@ func TestTableOffersFullTasks(t *testing.T) {
 	setup := hosttest.Setup(t)
 	node := hosttest.Start(t, time.Now, func(o *host.Options) { o.Setup = setup })
 	m := statedtest.Manifest("square", abi.ErrorsBounded)
-	m.Outputs[0].ErrorPPM = 1 // The error of a proof then decides how many rows share a task.
+	m.Outputs[0].ErrorPPM = 0 // The error of a proof then decides how many rows share a task.
 	node.Install(1, statedtest.Module(t, m, 0))
 
 	c, err := client.New(client.Config{
