@@ -224,7 +224,8 @@ func TestContinuedTableKeepsItsTasks(t *testing.T) {
 
 		// The run ends before its first answer is stored.
 		table := streamOf(shareRequests(was.rows))
-		table.Together, table.Alone, table.Journal, table.JournalDir = was.together, was.alone, "job", dir
+		table.Together, table.Alone = was.together, was.alone
+		table.Journal, table.JournalDir = "job", dir
 		task, crash := "", errors.New("the disk is full")
 		table.OnAnswers = func(answers []client.RowAnswer) error {
 			task = answers[0].Result.Task
@@ -245,7 +246,8 @@ func TestContinuedTableKeepsItsTasks(t *testing.T) {
 
 			// The table has grown, so that it would now be divided otherwise.
 			grown := streamOf(shareRequests(was.rows + 1))
-			grown.Together, grown.Alone, grown.Journal, grown.JournalDir = is.together, is.alone, "job", dir
+			grown.Together, grown.Alone = is.together, is.alone
+			grown.Journal, grown.JournalDir = "job", dir
 			checkContinued(t, fmt.Sprintf("%+v, and then %+v", was, is), b, grown, task)
 		}
 	}

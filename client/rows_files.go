@@ -10,7 +10,9 @@ import (
 func (b *Brain) ReadFiles(
 	names []string, read func(name string) ([]byte, error), o RowOptions,
 ) (*Rows, error) {
-	out := &Rows{Columns: []string{"file"}, together: o.Together, alone: o.Alone, ahead: newAheadRows()}
+	out := &Rows{
+		Columns: []string{"file"}, together: o.Together, alone: o.Alone, ahead: newAheadRows(),
+	}
 	for i, name := range names {
 		raw, err := read(name)
 		if err != nil {
