@@ -49,8 +49,11 @@ type trial struct {
 	// queueTimeout and deadline describe the callers. unbounded turns the window off.
 	queueTimeout, deadline time.Duration
 	unbounded              bool
+	// hangsUp lets the lane know when a caller's patience has ended.
+	hangsUp bool
 
 	arrived map[*waiter]time.Time
+	gone    map[*waiter]chan struct{}
 	// work has the time that each running batch still needs at a server.
 	work map[*batch]float64
 }
@@ -67,7 +70,7 @@ type tally struct {
 func newTrial(v vendor) *trial {
 	return &trial{
 		vendor: v, lane: newLane(), now: time.Unix(0, 0), arrived: make(map[*waiter]time.Time),
-		work: make(map[*batch]float64),
+		work: make(map[*batch]float64), gone: make(map[*waiter]chan struct{}),
 	}
 }
 
@@ -95,6 +98,11 @@ func (r *trial) arrive(t *tally) {
 	w.caller.QueueTimeout = r.queueTimeout
 	if r.deadline > 0 {
 		w.caller.Deadline = r.now.Add(r.deadline)
+	}
+
+	if r.hangsUp {
+		r.gone[w] = make(chan struct{})
+		w.caller.Gone = r.gone[w]
 	}
 
 	r.arrived[w] = r.now
@@ -152,8 +160,22 @@ func (r *trial) expire(t *tally) {
 		if w.err != nil {
 			delete(r.arrived, w)
 			t.refused++
+		} else if r.gone[w] != nil && r.now.Sub(w.arrived) > callerPatience {
+			r.hangUp(w)
 		}
 	}
+}
+
+func (r *trial) hangUp(w *waiter) {
+	close(r.gone[w])
+	delete(r.gone, w)
+	if w.batch != nil {
+		r.lane.desert(r.now, w)
+		return
+	}
+
+	r.lane.leave(r.now, w, ErrStopped)
+	delete(r.arrived, w)
 }
 
 // overload checks half a minute of a lasting overload, and the recovery from it.
@@ -240,6 +262,13 @@ func TestOverloadWithDeadlines(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestOverloadWithHangups(t *testing.T) {
+	r := newTrial(vendors["garbled, slow link"])
+	r.hangsUp = true
+	r.offer(5, 2*callerPatience)
+	r.overload(t, 5)
 }
 
 // lightLoads returns the median latency of some loads below half of the capacity, and the refusals.

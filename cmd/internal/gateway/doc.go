@@ -20,7 +20,8 @@
 // answer when its context ends.
 //
 // The bounds and refusals of admission.go use the times at which batches end. Those include the
-// padded opening of the answers, but nothing that a front end then does with them.
+// padded opening of the answers, but nothing that a front end then does with them. A free task is
+// canceled when its last caller leaves, which is before any caller has an answer from it.
 //
 // # Budget
 //
