@@ -1,8 +1,10 @@
 package runtime
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -36,6 +38,20 @@ var (
 	// ErrClosed is returned after [Runtime.Close], and by the runs that it ends.
 	ErrClosed = errors.New("the sandbox is closed")
 )
+
+// loopAdvice follows the error of both limits, since a busy machine reaches the deadline first.
+const loopAdvice = "look for an endless loop, or reduce the work of each run"
+
+// A timeoutError is the cause of a context that ends at the sandbox's own deadline.
+type timeoutError time.Duration
+
+// Error implements error.
+func (e timeoutError) Error() string {
+	return fmt.Sprintf("it ran for more than %v: %s", time.Duration(e), loopAdvice)
+}
+
+// Unwrap returns the context's error.
+func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
 
 // RunError says which run failed, and carries the guest's log. It wraps one of this package's
 // errors or of package hostcall's.

@@ -96,8 +96,7 @@ func (g *gauge) Charge(units uint64) bool {
 func (g *gauge) exhausted() bool {
 	g.granted = g.allowance - g.base
 	g.global.Set(0)
-	g.stopped = fmt.Errorf("%w: the limit is %d units: reduce the work of each run", ErrGas,
-		g.allowance)
+	g.stopped = fmt.Errorf("%w: the limit is %d units: %s", ErrGas, g.allowance, loopAdvice)
 	return false
 }
 

@@ -172,6 +172,19 @@ func TestInstancesThatAreNotKept(t *testing.T) {
 	}
 }
 
+func TestBothLimitsSuggestALoop(t *testing.T) {
+	for want, config := range map[error]runtime.Config{
+		runtime.ErrGas:           {GasMax: 1 << 20},
+		context.DeadlineExceeded: {GasMax: plenty, RunTimeout: time.Millisecond},
+	} {
+		m := load(t, newRuntime(t, config), w.Attach(t, initialized(nil, endless)))
+		_, err := m.RunInfer(t.Context(), mode(t, "plain"))
+		if !errors.Is(err, want) || !strings.Contains(err.Error(), "look for an endless loop") {
+			t.Errorf("want %v, got %v", want, err)
+		}
+	}
+}
+
 func TestInstanceIsNotKeptAfterItsDeadline(t *testing.T) {
 	config, last := observed(runtime.Config{RunTimeout: 20 * time.Millisecond, GasMax: plenty})
 	m := load(t, newRuntime(t, config), w.Attach(t, initialized(nil, endless)))

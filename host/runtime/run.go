@@ -139,7 +139,7 @@ func (m *Module) run(ctx context.Context, run *hostcall.Run, export string) erro
 	}
 	defer r.cache.release(e)
 	timeout, gas := m.limits(run.Phase())
-	ctx, stop := context.WithTimeout(ctx, timeout)
+	ctx, stop := context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
 	defer stop()
 	c := &call{run: run, gauge: gauge{look: r.look(ctx), allowance: gas}, planner: m.plannerGas > 0}
 	report := Report{Module: m.admitted.Digest, Phase: run.Phase()}
@@ -162,6 +162,9 @@ func (m *Module) run(ctx context.Context, run *hostcall.Run, export string) erro
 func (r *Runtime) look(ctx context.Context) func() error {
 	return func() error {
 		if err := ctx.Err(); err != nil {
+			if timeout, ok := errors.AsType[timeoutError](context.Cause(ctx)); ok {
+				err = timeout
+			}
 			return fmt.Errorf("%w: %w", ErrDeadline, err)
 		}
 		select {

@@ -30,13 +30,12 @@ type Brain struct {
 	source  guest.Source
 }
 
-// Serve makes define the Brain of this module. Call it from an init function.
+// Serve makes define the Brain of this module. Call it at the end of an init function.
 //
 // The function runs several times, during the build and on each client. It must declare the same
 // every time, except that it may compute differently for each value of a [Brain.Public] field.
 func Serve(define func(*Brain)) {
-	guest.ReserveHeap(guest.Stored())
-	brain.Serve(guest.Module{Trace: tracer(define), Stored: guest.Stored})
+	brain.Serve(guest.Module{Trace: tracer(define), Stored: guest.Stored}.Prepared())
 }
 
 // tracer returns a function that records one run of define.

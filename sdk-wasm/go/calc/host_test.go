@@ -186,6 +186,10 @@ func plan(define func(*Brain), entries guest.Entries) (*planned, error) {
 	}
 	maps.Copy(stored, request)
 	maps.Copy(stored, guest.ParseEntries(p.response["stored"]))
+
+	// The tests of the build cover a module that runs its function in every run.
+	stored["early"] = ""
+	p.module = p.module.Prepared()
 	return p, nil
 }
 

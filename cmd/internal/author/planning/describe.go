@@ -87,7 +87,7 @@ func asReleasesSent(text string) string {
 }
 
 func parseDescription(response, tables entries) (*description, error) {
-	d := &description{stored: response["stored"], realTables: tables}
+	d := &description{stored: response["stored"], early: response["early"], realTables: tables}
 	if json.Unmarshal([]byte(response["report"]), d) != nil {
 		return nil, errResponse
 	}

@@ -33,6 +33,8 @@ type description struct {
 
 	// stored is the module's data, without tables and plans.
 	stored string
+	// early says when the function may run in _initialize.
+	early string
 	// realTables has the files. publicTables has stand-ins in place of the secret ones.
 	realTables, publicTables entries
 }

@@ -21,13 +21,18 @@ type Sources struct {
 	ReadTable func(file string) ([]byte, error)
 	// Choices is the content of the [ChoicesFile], or nil.
 	Choices []byte
+	// ServesLast reports that the module's initialisation ends with its call of Serve.
+	ServesLast bool
 }
 
 // A Brain is a planned Brain.
 type Brain struct {
 	// Code is the module with its plans, and without a manifest.
-	Code     []byte
-	Manifest *abi.Manifest
+	Code []byte
+	// EarlyCode, if not nil, is like Code, but runs the author's function once in _initialize instead
+	// of in every run. That may fail, or exceed the limits of a client.
+	EarlyCode []byte
+	Manifest  *abi.Manifest
 	// Model is nil if the Program has no constants.
 	Model []byte
 	// Choices is the new content of the [ChoicesFile], or nil if the old one was followed.
@@ -68,7 +73,16 @@ func Plan(ctx context.Context, sandbox *runtime.Runtime, sources Sources) (*Brai
 	if len(b.stored) >= storedBytesMax {
 		return nil, b.errNoRoom()
 	}
-	b.Code, err = wasmdata.Put(sources.Code, mark, []byte(b.stored))
+	if b.Code, err = wasmdata.Put(sources.Code, mark, []byte(b.stored)); err != nil {
+		return nil, err
+	}
+
+	when := b.description.early
+	allowed := when == "always" || when == "if last" && sources.ServesLast
+	early := b.stored + entries{"early": ""}.text()
+	if allowed && len(early) < storedBytesMax {
+		b.EarlyCode, err = wasmdata.Put(sources.Code, mark, []byte(early))
+	}
 	return b, err
 }
 

@@ -188,6 +188,9 @@ func unpack(parts ...[]float64) (entries, error) {
 
 // explainRun says why the author's function did not return.
 func explainRun(err error) error {
+	const tooSlow = "planning exceeds the limits of the sandbox; look for an endless loop or a " +
+		"slow function in Map, or use shorter vectors or smaller tables"
+
 	run, ok := errors.AsType[*runtime.RunError](err)
 	switch {
 	case !ok:
@@ -197,8 +200,9 @@ func explainRun(err error) error {
 			"memory; look for an endless loop, use shorter vectors or smaller tables, or compute what " +
 			"depends only on a table in its file")
 	case errors.Is(err, runtime.ErrGas):
-		return fmt.Errorf("planning exceeds the limits of the sandbox; look for an endless loop or a "+
-			"slow function in Map, or use shorter vectors or smaller tables: %w", run.Err)
+		return fmt.Errorf("%s: %w", tooSlow, runtime.ErrGas)
+	case errors.Is(err, runtime.ErrDeadline) && errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%s: %w at its deadline", tooSlow, runtime.ErrDeadline)
 	case strings.Contains(run.Err.Error(), `encode_put "response`):
 		return errTooLarge
 	case strings.HasPrefix(run.Log, "panic: "):

@@ -261,7 +261,9 @@ func (b *Built) write(name string, module []byte, read *brainsrc.Brain) error {
 }
 
 func (o BuildOptions) newSandbox(ctx context.Context) (*runtime.Runtime, error) {
-	return runtime.New(ctx, runtime.Config{Compiler: o.Compiler, CacheDir: o.CodeCache})
+	return runtime.New(ctx, runtime.Config{
+		Compiler: o.Compiler, CacheDir: o.CodeCache, RunTimeout: checkTimeout,
+	})
 }
 
 // outputName returns the path of the module without its extension.

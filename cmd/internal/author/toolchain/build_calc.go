@@ -29,10 +29,7 @@ func mayPlanItself(o BuildOptions) bool {
 		return false
 	}
 
-	sources, _ := fs.Glob(os.DirFS(o.Dir), "*.go")
-	sources = slices.DeleteFunc(sources, func(name string) bool {
-		return strings.HasSuffix(name, "_test.go")
-	})
+	sources := goSources(o.Dir)
 	if _, err := os.Stat(filepath.Join(o.Dir, ManifestFile)); errors.Is(err, fs.ErrNotExist) {
 		return len(sources) > 0
 	}
@@ -43,6 +40,14 @@ func mayPlanItself(o BuildOptions) bool {
 		return err == nil && slices.ContainsFunc(syntax.Imports, func(imported *ast.ImportSpec) bool {
 			return imported.Path.Value == strconv.Quote(brain.ModulePath+"/calc")
 		})
+	})
+}
+
+// goSources returns the names of a directory's Go files, without its tests.
+func goSources(dir string) []string {
+	sources, _ := fs.Glob(os.DirFS(dir), "*.go")
+	return slices.DeleteFunc(sources, func(name string) bool {
+		return strings.HasSuffix(name, "_test.go")
 	})
 }
 
@@ -83,6 +88,10 @@ func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
 		return nil, err
 	}
 
+	if err := preferEarly(ctx, o.sandbox, o.planned, texts); err != nil {
+		return nil, err
+	}
+
 	tables, err := o.planned.Tables()
 	if err != nil {
 		return nil, err
@@ -100,7 +109,7 @@ func buildCalc(ctx context.Context, o BuildOptions) (built *Built, err error) {
 
 func plan(ctx context.Context, o BuildOptions, module []byte) (*planning.Brain, error) {
 	sources := planning.Sources{
-		Code: module,
+		Code: module, ServesLast: servesLast(o.Dir),
 		ReadTable: func(file string) ([]byte, error) {
 			return readTable(filepath.Join(o.Dir, filepath.FromSlash(file)))
 		},

@@ -23,12 +23,12 @@ func checkClientLimits(
 		return err
 	}
 
-	m := module.Manifest()
-	for _, args := range m.Combinations() {
-		request := sampleForm{number: 1, keys: 1}.request(m, args, texts.Words("", m).Inputs)
-
+	for _, args := range module.Manifest().Combinations() {
 		// Other errors are no fault, since the function may refuse the sample.
-		run, failed := errors.AsType[*runtime.RunError](answerSample(ctx, module, args, request))
+		run, failed := errors.AsType[*runtime.RunError](answerSample(ctx, module, args, texts))
+		if failed && errors.Is(run, runtime.ErrDeadline) {
+			return run
+		}
 		if failed && (errors.Is(run, runtime.ErrGas) || strings.Contains(run.Log, "out of memory")) {
 			return fmt.Errorf("the function is too large for a client, which runs it for every request; "+
 				"use whole vectors in place of loops over their elements, or fewer rows of a table: %w", run.Err)
@@ -39,19 +39,21 @@ func checkClientLimits(
 
 // answerSample makes a client's two longest runs: encode, and the error run of decode.
 func answerSample(
-	ctx context.Context, module *runtime.Module, args abi.Args, request map[string]any,
+	ctx context.Context, module *runtime.Module, args abi.Args, texts *about.Section,
 ) error {
+	m := module.Manifest()
+	request := sampleForm{number: 1, keys: 1}.request(m, args, texts.Words("", m).Inputs)
 	document, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	parsed, err := hostcall.ParseRequest(module.Manifest(), document)
+	parsed, err := hostcall.ParseRequest(m, document)
 	if err != nil {
 		return err
 	}
 
 	results, radii := make(map[string][]float64), make(map[string]float64)
-	for _, output := range module.Manifest().OutputsFor(args) {
+	for _, output := range m.OutputsFor(args) {
 		results[output.Name], radii[output.Name] = make([]float64, output.Length), 0
 	}
 	if _, err := module.WithRequest(parsed).RunErrors(ctx, args, results, radii); err != nil {

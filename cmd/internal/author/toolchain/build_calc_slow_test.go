@@ -3,6 +3,7 @@
 package toolchain_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/planning"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
 func TestCalcBuildIsReproducible(t *testing.T) {
@@ -103,4 +105,60 @@ func TestCalcBrainHasNoManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantText(t, buildError(t, byHand), "manifest.json is missing")
+}
+
+// decodeGas returns the gas of one decode, without _initialize.
+func decodeGas(t *testing.T, built *toolchain.Built) (decode uint64) {
+	t.Helper()
+	sandbox := must(runtime.New(t.Context(), runtime.Config{Interpreter: true}))
+	module := must(sandbox.Load(t.Context(), must(os.ReadFile(built.ModulePath))))
+
+	var initialize uint64
+	module = module.Supervised(func(used uint64) (uint64, error) {
+		initialize = cmp.Or(initialize, used)
+		return math.MaxUint64, nil
+	}).Observed(func(r runtime.Report) { decode = r.Gas - initialize })
+	must(module.RunDecode(t.Context(), nil, map[string][]float64{"y0": {0}}))
+	return decode
+}
+
+// TestCalcFunctionRunsEarlyWhereItCan has a function that spins, and data that may be set too late.
+func TestCalcFunctionRunsEarlyWhereItCan(t *testing.T) {
+	const spins = 1_000_000
+	const main = `package main
+
+import "github.com/cerberus-host/cerberus/sdk-wasm/go/calc"
+
+var weight, factor = 1.0, 1.0
+
+func f(b *calc.Brain) {
+	b.Describe(calc.About{Name: "early", Version: "1", IntendedUse: "A test."})
+	for range 1_000_000 {
+	}
+
+	captured := factor
+	y := calc.Encrypt(b.Number("x", 0, 1, "")).Mul(weight).Decrypt(0.01)
+	b.Answer("y", y.Map(func(v float64) float64 { return v * captured }), "")
+}
+
+func main() {}
+
+func init() { `
+
+	for name, c := range map[string]struct {
+		source string
+		early  bool
+	}{
+		"Serve is last":      {main + "factor = 2; calc.Serve(f) }", true},
+		"Map captures later": {main + "calc.Serve(f); factor = 2 }", false},
+		"a later constant": {
+			strings.Replace(main, "y.Map(func(v float64) float64 { return v * captured })",
+				"y.Mul(captured)", 1) + "calc.Serve(f); weight = 2 }", false,
+		},
+	} {
+		decode := decodeGas(t, build(t, newCalc(t, c.source)))
+		if (decode < spins) != c.early {
+			t.Errorf("%s: decode takes %d units of gas", name, decode)
+		}
+	}
 }

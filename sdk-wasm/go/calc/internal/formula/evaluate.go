@@ -180,7 +180,7 @@ func step(v float64) float64 { return math.Erfc(-stepSteepness*v) / 2 }
 // pole can make them otherwise.
 func (r Results) Finite(nodes []*Node) bool {
 	for _, n := range nodes {
-		if !Hull(r[n.ID]).Finite() {
+		if n.Op != Literal && !Hull(r[n.ID]).Finite() {
 			return false
 		}
 	}

@@ -132,6 +132,30 @@ func (f *Formula) Reach(roots []*Node, stop func(*Node) bool) []*Node {
 	return f.Select(func(n *Node) bool { return needed[n.ID] })
 }
 
+// Keep drops all nodes that are in none of the lists, and numbers the others anew. A node that
+// loses an operand loses all, so an evaluation must supply its value. The formula can then only be
+// evaluated.
+func (f *Formula) Keep(lists ...[]*Node) {
+	kept := make([]bool, len(f.Nodes))
+	for _, nodes := range lists {
+		for _, n := range nodes {
+			kept[n.ID] = true
+		}
+	}
+
+	f.Nodes = f.Select(func(n *Node) bool { return kept[n.ID] })
+	for _, n := range f.Nodes {
+		if slices.ContainsFunc(n.Operands, func(operand *Node) bool { return !kept[operand.ID] }) {
+			n.Operands = nil
+		}
+	}
+
+	for id, n := range f.Nodes {
+		n.ID = id
+	}
+	f.Tables, f.Lookups = nil, nil
+}
+
 // Select returns the nodes that meet a condition, in order.
 func (f *Formula) Select(condition func(*Node) bool) []*Node {
 	var nodes []*Node

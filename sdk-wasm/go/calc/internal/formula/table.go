@@ -32,15 +32,18 @@ type Lookup struct {
 	Site Site
 }
 
-// ClientReads reports whether a client needs the numbers of a table. It computes all that comes
-// before Encrypt or after Decrypt, and whatever it checks with Require.
-func (f *Formula) ClientReads(file string) bool {
+// ClientNodes returns the nodes that a client may compute, some of them twice: all that comes before
+// Encrypt or after Decrypt, and whatever it checks with Require.
+func (f *Formula) ClientNodes() []*Node {
 	computed := f.Select(func(n *Node) bool { return n.Op == Encrypt || n.Refuses() })
 	isDecrypt := func(n *Node) bool { return n.Op == Decrypt }
-	isRow := func(n *Node) bool { return n.Table != nil && n.Table.File == file }
+	return append(f.Reach(computed, nil), f.Reach(f.Answers(), isDecrypt)...)
+}
 
-	return slices.ContainsFunc(f.Reach(computed, nil), isRow) ||
-		slices.ContainsFunc(f.Reach(f.Answers(), isDecrypt), isRow)
+// ClientReads reports whether a client needs the numbers of a table.
+func (f *Formula) ClientReads(file string) bool {
+	isRow := func(n *Node) bool { return n.Table != nil && n.Table.File == file }
+	return slices.ContainsFunc(f.ClientNodes(), isRow)
 }
 
 // checkLookups fails unless each number selects exactly one row, for every request.

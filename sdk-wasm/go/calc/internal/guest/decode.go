@@ -17,33 +17,24 @@ const errorSteps = 16
 // Decode implements [brain.Brain]. In an error run, each output ends with a radius, and the answer
 // has the largest error of each number and element, and the label only if it is settled.
 func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
-	f, plan, err := m.load(res.Call)
+	c, err := m.client(res.Call)
 	if err != nil {
 		return err
 	}
 
 	// A detached task has no request, so it is only read if the answer needs it.
-	nodes := f.Reach(f.Answers(), func(n *formula.Node) bool { return n.Op == formula.Decrypt })
+	f, nodes := c.formula, c.decoded
 	reading, err := formula.Read(nodes, lookupIn(&brain.Request{Call: res.Call}))
 	if err != nil || res.Err() != nil {
 		return errors.Join(res.Err(), err)
 	}
 
-	leaves := func(decrypted map[int][]interval.Interval) func(*formula.Node) []interval.Interval {
-		return func(n *formula.Node) []interval.Interval {
-			if n.Op == formula.Decrypt {
-				return decrypted[n.ID]
-			}
-			return reading.Leaf(n)
-		}
-	}
-
-	points, ranges := m.readOutputs(res, plan)
+	points, ranges := m.readOutputs(res, c.plan)
 	if res.Err() != nil {
 		return res.Err()
 	}
 
-	centre := f.Evaluate(nodes, errorSteps, leaves(points))
+	centre := f.Evaluate(nodes, errorSteps, c.leaves(reading, points))
 	if !centre.Finite(nodes) {
 		return formula.ErrNotFinite
 	}
@@ -52,7 +43,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 		return nil
 	}
 
-	around := enclose(f, nodes, leaves(ranges))
+	around := enclose(f, nodes, c.leaves(reading, ranges))
 	if !around.Finite(nodes) {
 		return formula.ErrNotFinite
 	}

@@ -19,11 +19,21 @@ const (
 	// roundedPrefix is followed by a variant's number, a colon and the name of an output. The build
 	// adds such an entry if the output's whole numbers are to be rounded.
 	roundedPrefix = "rounded:"
+	// earlyEntry lets the author's function run during the initialisation.
+	earlyEntry = "early"
 	// tablePrefix is followed by the name of a file. A planning request has such entries too.
 	tablePrefix = "table:"
 	// outlinePrefix replaces it for a table whose numbers no client needs.
 	outlinePrefix = "outline:"
 )
+
+// bytes returns the length of all contents.
+func (e Entries) bytes() (total int) {
+	for _, content := range e {
+		total += len(content)
+	}
+	return total
+}
 
 // ParseEntries reads entries up to the end of the text, or to the first byte that begins none.
 func ParseEntries(text string) Entries {

@@ -4,26 +4,22 @@ import (
 	"runtime"
 )
 
-// A run allocates about heapPerStoredByte bytes for each byte of its tables and plan.
+// A run allocates about heapPerElement bytes for each number that it computes. If it also runs the
+// author's function, it allocates heapPerStoredByte for each byte of the tables and the plan.
 const (
 	heapBytesMin      = 1 << 20
 	heapBytesMax      = 16 << 20
+	heapPerElement    = 256
 	heapPerStoredByte = 64
 )
 
-// ReserveHeap grows a module's memory to what a run needs. It belongs in the initialisation: the
-// sandbox reuses an instance only if a run has not grown its memory, and a new one takes several
-// times as long as the run.
-func ReserveHeap(stored Entries) {
+// reserveHeap grows a module's memory by what a run needs, and collects the garbage so that a run
+// need not. The sandbox takes longer to restore a memory that a run has grown.
+func reserveHeap(bytes int) {
 	if runtime.GOOS != "wasip1" {
 		return
 	}
 
-	bytes := heapBytesMin
-	for _, content := range stored {
-		bytes += heapPerStoredByte * len(content)
-	}
-
-	runtime.KeepAlive(make([]byte, min(bytes, heapBytesMax)))
+	runtime.KeepAlive(make([]byte, min(heapBytesMin+bytes, heapBytesMax)))
 	runtime.GC()
 }

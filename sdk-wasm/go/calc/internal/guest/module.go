@@ -56,6 +56,9 @@ type Module struct {
 	Trace func(Source) *formula.Formula
 	// Stored returns what the build has stored.
 	Stored func() Entries
+
+	// clients has those that [Module.Prepared] has made, by the names of their plans.
+	clients map[string]*client
 }
 
 // Encode implements [brain.Brain].
@@ -64,35 +67,28 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 		return m.servePlanning(req, enc)
 	}
 
-	f, plan, err := m.load(req.Call)
+	c, err := m.client(req.Call)
 	if err != nil {
 		return err
-	}
-
-	limits := f.Select((*formula.Node).Refuses)
-	vectors := slices.Concat(plan.Inputs, plan.Unsent)
-	roots := slices.Clone(limits)
-	for _, input := range vectors {
-		roots = append(roots, f.Nodes[input.Node])
 	}
 
 	// Fields that only decode needs are checked too, before anything is encrypted.
-	reading, err := formula.Read(f.Nodes, lookupIn(req))
+	reading, err := formula.Read(c.fields, lookupIn(req))
 	if err != nil {
 		return err
 	}
-	results := f.Evaluate(f.Reach(roots, nil), 0, reading.Leaf)
-	if err := results.CheckRequired(limits); err != nil {
+	results := c.formula.Evaluate(c.encoded, 0, c.leaves(reading, nil))
+	if err := results.CheckRequired(c.limits); err != nil {
 		return err
 	}
 
-	for i, input := range vectors {
+	for i, input := range slices.Concat(c.plan.Inputs, c.plan.Unsent) {
 		values := results[input.Node][input.Start:][:len(input.Elements)]
-		numbers, err := encodeInput(f.Nodes[input.Node], values, input.Elements)
+		numbers, err := encodeInput(c.formula.Nodes[input.Node], values, input.Elements)
 		if err != nil {
 			return err
 		}
-		if i < len(plan.Inputs) {
+		if i < len(c.plan.Inputs) {
 			enc.Put(inputName(i), 0, numbers)
 		}
 	}
@@ -115,39 +111,24 @@ func encodeInput(
 	return numbers, nil
 }
 
-// plan returns the plan for the run's public arguments.
-func (m Module) plan(call *brain.Call) (*lower.Plan, error) {
-	stored := m.Stored()
-
+// planName returns the name of the entry with the plan for the run's public arguments.
+func (m Module) planName(call *brain.Call) string {
 	var values []string
-	for name := range strings.SplitSeq(stored[publicEntry], ",") {
+	for name := range strings.SplitSeq(m.Stored()[publicEntry], ",") {
 		if name != "" {
 			values = append(values, call.Arg(name))
 		}
 	}
+	return planEntry(values)
+}
 
-	data, ok := stored[planEntry(values)]
+// plan returns that plan.
+func (m Module) plan(call *brain.Call) (*lower.Plan, error) {
+	data, ok := m.Stored()[m.planName(call)]
 	if !ok {
 		return nil, errNoPlan
 	}
 	return lower.ParsePlan([]byte(data)), nil
-}
-
-// load runs the author's function, and returns its formula with the plan.
-func (m Module) load(call *brain.Call) (*formula.Formula, *lower.Plan, error) {
-	plan, err := m.plan(call)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	source := storedSource(m.Stored())
-	source.Public = func(field *formula.Field) string { return call.Arg(field.Name) }
-
-	var f *formula.Formula
-	if formula.Catch(func() { f = m.Trace(source) }) != nil || f.Fingerprint() != plan.Fingerprint {
-		return nil, nil, errUnstable
-	}
-	return f, plan, nil
 }
 
 // lookupIn returns a function that reads a field of the host's request as a Go value.

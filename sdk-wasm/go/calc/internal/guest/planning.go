@@ -123,6 +123,7 @@ func (p *planner) describe() string {
 
 	return Entry("report", report) +
 		Entry("stored", Entry(publicEntry, strings.Join(publicNames, ","))) +
+		Entry(earlyEntry, earliest(variants)) +
 		Entry("tables", publicTables(variants)) +
 		Entry("module_tables", p.module.moduleTables(variants))
 }
