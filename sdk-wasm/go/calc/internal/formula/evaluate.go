@@ -21,11 +21,11 @@ type Results [][]interval.Interval
 // of any node, and must do so for Input and Given; it returns nil for the others. Map is sampled at
 // that many steps.
 func (f *Formula) Evaluate(nodes []*Node, steps int, leaf func(*Node) []interval.Interval) Results {
-	results := make(Results, len(f.Nodes))
+	results, room := make(Results, len(f.Nodes)), new(slab)
 	for _, n := range nodes {
 		value := leaf(n)
 		if value == nil {
-			value = results.compute(n, steps)
+			value = results.compute(n, steps, room)
 		}
 		results[n.ID] = value
 	}
@@ -35,7 +35,21 @@ func (f *Formula) Evaluate(nodes []*Node, steps int, leaf func(*Node) []interval
 // At returns element i of a node, whose only element stands for all if its length is 1.
 func (r Results) At(n *Node, i int) interval.Interval { return r[n.ID][i%n.Length] }
 
-func (r Results) compute(n *Node, steps int) []interval.Interval {
+// A slab hands out short vectors. An allocation costs a guest more than an operation does.
+type slab struct{ free []interval.Interval }
+
+func (s *slab) take(length int) []interval.Interval {
+	const slabLength = 64
+	if length > len(s.free) {
+		s.free = make([]interval.Interval, max(length, slabLength))
+	}
+
+	taken := s.free[:length:length]
+	s.free = s.free[length:]
+	return taken
+}
+
+func (r Results) compute(n *Node, steps int, room *slab) []interval.Interval {
 	if n.Op == Literal {
 		return interval.Points(n.Values)
 	}
@@ -73,7 +87,7 @@ func (r Results) compute(n *Node, steps int) []interval.Interval {
 		return clamped
 
 	default:
-		return r.applyToEach(n, steps)
+		return r.applyToEach(n, steps, room.take(n.Length))
 	}
 }
 
@@ -90,15 +104,14 @@ func (r Results) limits(n *Node, i int) interval.Interval {
 	return limits
 }
 
-func (r Results) applyToEach(n *Node, steps int) []interval.Interval {
+func (r Results) applyToEach(n *Node, steps int, value []interval.Interval) []interval.Interval {
 	left, right := n.Operands[0], n.Operands[len(n.Operands)-1]
 
-	value := make([]interval.Interval, n.Length)
 	for i := range value {
 		a, b := r.At(left, i), r.At(right, i)
 
 		// The elements of an array usually share their range, and sampling it is slow.
-		if i > 0 && a == r.At(left, i-1) && b == r.At(right, i-1) && !a.IsPoint() {
+		if i > 0 && !a.IsPoint() && a == r.At(left, i-1) && b == r.At(right, i-1) {
 			value[i] = value[i-1]
 		} else {
 			value[i] = n.Apply(a, b, steps)

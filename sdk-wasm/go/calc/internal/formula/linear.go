@@ -36,11 +36,11 @@ type enclosure struct {
 // Enclose is like [Formula.Evaluate], but gives a value that is linear in others its exact range.
 func (f *Formula) Enclose(nodes []*Node, steps int, leaf func(*Node) []interval.Interval) Results {
 	e := newEnclosure(len(f.Nodes), nodes)
-	lengths := norms{results: e.results}
+	lengths, room := norms{results: e.results}, new(slab)
 	for _, n := range nodes {
 		e.results[n.ID] = leaf(n)
 		if e.results[n.ID] == nil {
-			e.results[n.ID] = e.results.compute(n, steps)
+			e.results[n.ID] = e.results.compute(n, steps, room)
 			lengths.narrow(n)
 			e.follow(n)
 		}

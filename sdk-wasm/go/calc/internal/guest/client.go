@@ -20,6 +20,7 @@ type client struct {
 	fields, limits []*formula.Node
 	// encoded and decoded have the nodes that each entry point evaluates.
 	encoded, decoded []*formula.Node
+	keys             arrayKeys
 	// literals has the value of each Literal, if the client serves many runs.
 	literals formula.Results
 }
@@ -80,6 +81,7 @@ func (m Module) newClient(plan *lower.Plan) (*client, error) {
 	}
 
 	c := &client{formula: f, plan: plan, limits: f.Select((*formula.Node).Refuses)}
+	c.keys = newArrayKeys(f.Fields)
 	c.fields = f.Select(func(n *formula.Node) bool { return n.Field != nil })
 
 	roots := slices.Concat(c.limits, nodesOf(f, plan.Inputs), nodesOf(f, plan.Unsent))

@@ -24,7 +24,7 @@ func (m Module) Decode(res *brain.Result, ans *brain.Answer) error {
 
 	// A detached task has no request, so it is only read if the answer needs it.
 	f, nodes := c.formula, c.decoded
-	reading, err := formula.Read(nodes, lookupIn(&brain.Request{Call: res.Call}))
+	reading, err := formula.Read(nodes, c.lookupIn(&brain.Request{Call: res.Call}))
 	if err != nil || res.Err() != nil {
 		return errors.Join(res.Err(), err)
 	}

@@ -22,4 +22,17 @@ func reserveHeap(bytes int) {
 
 	runtime.KeepAlive(make([]byte, min(heapBytesMin+bytes, heapBytesMax)))
 	runtime.GC()
+	primeAllocator()
+}
+
+// primeAllocator allocates objects of every small size, with and without pointers. After a
+// collection, the first of each kind costs many times as much as the others.
+func primeAllocator() {
+	const wordBytes, wordsMax = 8, 128
+
+	var objects []any
+	for words := 1; words <= wordsMax; words++ {
+		objects = append(objects, make([]byte, words*wordBytes), make([]*byte, words))
+	}
+	runtime.KeepAlive(objects)
 }

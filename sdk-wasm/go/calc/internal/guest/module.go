@@ -73,7 +73,7 @@ func (m Module) Encode(req *brain.Request, enc *brain.Encoder) error {
 	}
 
 	// Fields that only decode needs are checked too, before anything is encrypted.
-	reading, err := formula.Read(c.fields, lookupIn(req))
+	reading, err := formula.Read(c.fields, c.lookupIn(req))
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (m Module) plan(call *brain.Call) (*lower.Plan, error) {
 }
 
 // lookupIn returns a function that reads a field of the host's request as a Go value.
-func lookupIn(req *brain.Request) func(*formula.Field) any {
+func (c *client) lookupIn(req *brain.Request) func(*formula.Field) any {
 	return func(field *formula.Field) any {
 		var value any
 		var given bool
@@ -147,11 +147,7 @@ func lookupIn(req *brain.Request) func(*formula.Field) any {
 			number, given = req.Number(field.Name)
 			value = number != 0
 		case formula.ArrayField:
-			numbers := make([]float64, field.Length)
-			for i := range numbers {
-				numbers[i], given = req.NumberIn(field.Name, strconv.Itoa(i))
-			}
-			value = numbers
+			value, given = c.keys.read(req, field)
 		}
 
 		if !given {

@@ -38,7 +38,7 @@ func (a Interval) IsPoint() bool { return a.Low == a.High }
 func (a Interval) Contains(b Interval) bool { return a.Low <= b.Low && b.High <= a.High }
 
 // Magnitude returns the largest absolute value.
-func (a Interval) Magnitude() float64 { return max(-a.Low, a.High) }
+func (a Interval) Magnitude() float64 { return higher(-a.Low, a.High) }
 
 // Radius returns half of the width.
 func (a Interval) Radius() float64 { return (a.High - a.Low) / 2 }
@@ -47,14 +47,14 @@ func (a Interval) Radius() float64 { return (a.High - a.Low) / 2 }
 func (a Interval) Middle() float64 { return a.Low + a.Radius() }
 
 // Distance returns the largest difference between a number of a and one of b.
-func (a Interval) Distance(b Interval) float64 { return max(a.High-b.Low, b.High-a.Low) }
+func (a Interval) Distance(b Interval) float64 { return higher(a.High-b.Low, b.High-a.Low) }
 
 // Widen moves both ends outwards.
 func (a Interval) Widen(by float64) Interval { return Interval{a.Low - by, a.High + by} }
 
 // Hull returns the smallest interval that contains a and b.
 func (a Interval) Hull(b Interval) Interval {
-	return Interval{min(a.Low, b.Low), max(a.High, b.High)}
+	return Interval{lower(a.Low, b.Low), higher(a.High, b.High)}
 }
 
 // Clamp moves every number to the nearest one within limits.
@@ -86,12 +86,12 @@ func (a Interval) Div(b Interval) Interval {
 
 // Max returns the larger of a and b.
 func (a Interval) Max(b Interval) Interval {
-	return Interval{max(a.Low, b.Low), max(a.High, b.High)}
+	return Interval{higher(a.Low, b.Low), higher(a.High, b.High)}
 }
 
 // Min returns the smaller of a and b.
 func (a Interval) Min(b Interval) Interval {
-	return Interval{min(a.Low, b.Low), min(a.High, b.High)}
+	return Interval{lower(a.Low, b.Low), lower(a.High, b.High)}
 }
 
 // Abs returns the absolute value.
@@ -183,4 +183,28 @@ func (a Interval) String() string {
 // Text formats a number for a message.
 func Text(v float64) string { return strconv.FormatFloat(v+0, 'g', 9, 64) }
 
-func span(a, b, c, d float64) Interval { return Interval{min(a, b, c, d), max(a, b, c, d)} }
+func span(a, b, c, d float64) Interval {
+	return Interval{lower(lower(a, b), lower(c, d)), higher(higher(a, b), higher(c, d))}
+}
+
+// lower is min, which in WebAssembly is a slow call. Only zeros and NaN need that.
+func lower(a, b float64) float64 {
+	if a < b || a == b && a != 0 {
+		return a
+	}
+	if b < a {
+		return b
+	}
+	return min(a, b)
+}
+
+// higher is the same for max.
+func higher(a, b float64) float64 {
+	if a > b || a == b && a != 0 {
+		return a
+	}
+	if b > a {
+		return b
+	}
+	return max(a, b)
+}
