@@ -172,7 +172,7 @@ func (b *Brain) decode(
 }
 
 // decodeAll decodes the results of the requests of one task, and finds the precision of each
-// answer. All runs share a budget, in which the answers come first.
+// answer. All runs share a budget.
 func (b *Brain) decodeAll(
 	ctx context.Context, questions []*encoded, values []scores, e evidence,
 ) []Reply {

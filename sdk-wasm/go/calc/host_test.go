@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/formula"
 	"github.com/cerberus-host/cerberus/sdk-wasm/go/calc/internal/guest"
 )
 
@@ -187,9 +188,9 @@ func plan(define func(*Brain), entries guest.Entries) (*planned, error) {
 	maps.Copy(stored, request)
 	maps.Copy(stored, guest.ParseEntries(p.response["stored"]))
 
-	// The tests of the build cover a module that runs its function in every run.
+	// Like the build, this leaves a function that fails early to the runs.
 	stored["early"] = ""
-	p.module = p.module.Prepared()
+	_ = formula.Catch(func() { p.module = p.module.Prepared() })
 	return p, nil
 }
 
