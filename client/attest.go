@@ -315,6 +315,7 @@ func (b *Brain) attested(
 	}
 	r.Attestation = verified(report)
 	r.Attestation.Bundle = abi.SumDigest(raw)
+	r.ProofUntil = b.proofUntil(task)
 	// The record is unsigned, and may describe an earlier run.
 	said := report.Statement.Signed
 	r.Engine, r.Gas = base.Clean(said.Engine), uint64(said.Gas)

@@ -90,6 +90,10 @@ type OpenOptions struct {
 	// implies [AttestWait], and refuses a Brain or a cluster without proofs.
 	// See [Client.ExportBundle].
 	Shareable bool
+	// Ephemeral is for servers, which look at no answered task again. The client stores no [Receipt]
+	// for a task that it checks and waits for. Unless Shareable is set, the cluster may also prune a
+	// proof as soon as this client has verified it.
+	Ephemeral bool
 }
 
 // Brain is one Brain at one module version, checked and ready to be asked. It is safe for
@@ -118,6 +122,7 @@ type Brain struct {
 	payment   Payment
 	outsource bool
 	shareable bool
+	ephemeral bool
 	wallet    *voucher.Wallet
 	usual     Usual
 
@@ -232,7 +237,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		level: status.Status.GetLevel(), outsource: opts.Outsource,
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
 		wallet: c.newWallet(opts.Payment), mu: ctxmutex.New(), plans: make(map[planKey]*derived),
-		again: newRepeater(), shareable: opts.Shareable,
+		again: newRepeater(), shareable: opts.Shareable, ephemeral: opts.Ephemeral,
 	}
 	if s != nil {
 		return b.openSealed(ctx, name, s, opts, pin != nil, ahead)

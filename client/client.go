@@ -163,6 +163,7 @@ func newClient(cfg Config, key *identity.Key) (*Client, error) {
 		conn: conn, config: cfg, sandbox: cfg.Sandbox, insecure: cfg.AllowInsecureParams,
 		development: cfg.AllowDevelopmentSetup, tables: served.DefaultLimits(),
 		comparing: ctxmutex.New(), freeMemory: freeMemory, freeDisk: sysinfo.FreeDisk,
+		answers: confirming{calling: ctxmutex.New()},
 	}
 	if c.compilers = cfg.Compilers; c.compilers == nil {
 		c.compilers = squeeze.Versions()

@@ -313,6 +313,7 @@ func (b *Brain) submittedOutputs(
 		return nil, err
 	}
 	r.Attestation, r.Engine, r.Gas = v.Attestation, v.Engine, uint64(v.Gas)
+	r.ProofUntil = b.proofUntil(task)
 	proven, err := parseBundle(pack.Bundle)
 	if err != nil {
 		return nil, err

@@ -73,7 +73,7 @@ func (c *Client) keepKeySet(set abi.Digest, blobs [][]byte) error {
 // choice of the bundle, and stores nothing that belongs to the task.
 //
 // The pack may be passed on together with the answer, whose scores are rounded. It is available for
-// as long as the cluster keeps the task.
+// as long as the cluster keeps the task, and at least until [Result.ProofUntil].
 func (c *Client) ExportBundle(
 	ctx context.Context, digest abi.Digest,
 ) (_ *Pack, _ abi.TaskID, err error) {
@@ -105,9 +105,9 @@ func (c *Client) ExportBundle(
 func (c *Client) fullPack(
 	ctx context.Context, raw []byte, st *attest.Statement, blobs [][]byte,
 ) (*Pack, error) {
-	key, err := c.fetchSetup(ctx, st.Setup, SetupBytesMax)
+	key, err := c.conn.Cached(ctx, st.Setup, SetupBytesMax)
 	if err != nil {
-		return nil, err
+		return nil, base.WrapRPC("download verifying key", err)
 	}
 
 	p := &Pack{Bundle: raw, blobs: make(map[abi.Digest][]byte, len(blobs)+1)}

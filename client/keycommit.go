@@ -17,6 +17,9 @@ import (
 // commitmentsFolder holds key commitments that this client compared with their key sets.
 const commitmentsFolder = "keycommitments"
 
+// commitmentsMax bounds that folder, to which each renewed key adds a file.
+const commitmentsMax = 256
+
 // commitKeys adds the key commitments that a statement names to the materials. Regardless of their
 // origin, they are checked against the key set once; those in commitmentsFolder have already
 // passed.
@@ -52,11 +55,24 @@ func (c *Client) commitKeys(
 	}
 	switch {
 	case err == nil:
+		c.trimCommitments()
 		return c.conn.Store.Write(file, data)
 	case ctx.Err() != nil:
 		return fmt.Errorf("check key commitments: %w", ctx.Err())
 	default:
 		return fmt.Errorf("%w: %w: %w", ErrVerification, ErrAttestation, err)
+	}
+}
+
+// trimCommitments empties a full commitmentsFolder. Those that are still in use are compared again.
+func (c *Client) trimCommitments() {
+	files, err := c.conn.Store.List(commitmentsFolder)
+	if err != nil || len(files) < commitmentsMax {
+		return
+	}
+
+	for _, file := range files {
+		_ = c.conn.Store.Remove(file) // Another process may have removed it.
 	}
 }
 

@@ -84,6 +84,10 @@ func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskReques
 
 // keepReceipt writes the client's record of a submitted request.
 func (b *Brain) keepReceipt(ctx context.Context, s *sending, id abi.TaskID) (err error) {
+	if b.ephemeral && !s.repeatable() && !s.proofIsLater() {
+		return nil
+	}
+
 	r := &Receipt{
 		Task: id.String(), Cluster: hex.EncodeToString(b.cluster[:]), Brain: b.name, Module: b.module,
 		Arguments: s.args.String(), Plan: s.digest, KeySet: s.keys.Digest,

@@ -84,8 +84,10 @@ func (b *Brain) send(
 		return b.client.retiredTask(ctx, id)
 	}
 
+	b.client.tidy(ctx)
 	enclosed, err := b.uploadAll(ctx, b.client.conn.Blobs, s.keys, s.inputs, &r.Bytes)
 	if err != nil {
+		b.abandonInputs(s)
 		return nil, b.whereTo(ctx, err)
 	}
 	s.submitted = func() {
@@ -96,9 +98,14 @@ func (b *Brain) send(
 
 	task, err := b.submit(ctx, s, once, id)
 	if err != nil {
+		refused := rejected(err)
+
 		// The response may have been lost after the node accepted the task.
 		err = retry.Advise(b.recoverable(ctx, s, id), b.whereTo(ctx, err))
 		b.cancelAbandoned(ctx, s, id)
+		if refused || ctx.Err() != nil && b.price == "" {
+			b.abandonInputs(s)
+		}
 		return nil, err
 	}
 	return task, nil
@@ -182,6 +189,7 @@ func (b *Brain) exchange(
 	if err != nil {
 		err = retry.Advise(ctx, b.whereTo(ctx, err)) // This may detach the task.
 		b.cancelAbandoned(ctx, s, id)
+		b.abandon(ctx, s, id)
 		return nil, err
 	}
 
@@ -190,6 +198,8 @@ func (b *Brain) exchange(
 			return nil, err
 		}
 	}
+
+	b.answered(ctx, s, task)
 	return outputs, nil
 }
 
@@ -234,27 +244,12 @@ func (b *Brain) checkedOutputs(
 		outputs, err := local.again.same(b, s.plan, task)
 		r.Attestation.VerifyMS = base.Millis(local.again.took)
 		watch.Lap(&r.Timings.Attest)
-		if err == nil {
-			b.answered(ctx, s, task)
-		}
 		return outputs, err
 	}
 	outputs, n, err := b.fetchOutputs(ctx, s.plan, task)
-	if err == nil && s.proof == nil {
-		b.answered(ctx, s, task)
-	}
 	r.Bytes.Download = n
 	watch.Lap(&r.Timings.Download)
 	return outputs, err
-}
-
-// answered lets the cluster discard a task, unless a resumed table may need it.
-func (b *Brain) answered(ctx context.Context, s *sending, task *cerberusv1.Task) {
-	if s.nonce != nil {
-		s.unconfirmed = task.GetId()
-	} else {
-		b.client.answered(ctx, task)
-	}
 }
 
 // ciphertexts returns the inputs that were sent, one after the other.

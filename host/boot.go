@@ -74,6 +74,7 @@ func (n *Node) boot(ctx context.Context) error {
 		return err
 	}
 	n.work.Go(func() { n.chores.Collect(ctx) })
+	n.work.Go(func() { n.chores.KeepRoom(ctx) })
 	n.work.Go(func() { n.chores.ExpireLeases(ctx) })
 	n.work.Go(func() { n.receipts.Run(ctx) })
 	n.work.Go(func() { n.vouchers.Run(ctx) })

@@ -62,6 +62,7 @@ func (n *Node) health() *cerberusv1.NodeHealth {
 	h.RefusedSeals, h.UnreachableNodes = n.member.Refused(), n.pulse.Unreachable()
 	h.UnreachableFrom = n.pulse.UnreachableFrom()
 	h.BookingBacklog, h.VouchersLost = n.vouchers.Backlog(), n.vouchers.Lost()
+	h.RoomWantedBytes = n.chores.RoomWanted()
 	h.TimeMs = n.opts.Now().UnixMilli()
 	return h
 }

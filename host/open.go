@@ -258,6 +258,9 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Submitted: func(d abi.Digest, known uint32) { n.miner.CommitKeys(d, known) },
 		Serving:   n.serving, Workers: workers,
 		Cores: n.cores.Cores(), MemoryBytes: n.opts.Config.MemoryBytes,
+		MakeRoom: func(ctx context.Context, owner abi.Address, bytes int64) {
+			n.chores.MakeRoom(ctx, owner, bytes)
+		},
 	})
 	if err := errors.Join(n.openLanguage(metrics), n.openMember(metrics)); err != nil {
 		return nil, err
@@ -272,7 +275,7 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Book: n.book, Store: n.store, Replicas: n.replicas,
 		Listeners: n.listeners(), Retention: n.opts.Config.TaskRetention,
 		Interval: n.opts.ChoresInterval, TasksKept: n.opts.TasksKept, Drop: n.net.peers.Drop,
-		Removed: removed,
+		Removed: removed, OthersWant: n.pulse.OthersWant,
 	})
 	return n.serve(metrics)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -104,7 +105,7 @@ func (n *Node) proposeHere(ctx context.Context, cmd *raftlogv1.Command) (state.R
 	if _, stalled := n.Stalled(); stalled {
 		return state.Response{}, fmt.Errorf("%w: %w", ErrUnavailable, errStalled)
 	}
-	if err := n.checkDisk(cmd.GetType()); err != nil {
+	if err := n.checkDisk(cmd); err != nil {
 		return state.Response{}, err
 	}
 	at, err := n.stamp(cmd)
@@ -180,15 +181,18 @@ const HardFloorDivisor = 4
 
 // checkDisk refuses new work when the disk is nearly full, early enough that what ends or
 // removes work can still be recorded.
-func (n *Node) checkDisk(kind raftlogv1.CommandType) error {
+func (n *Node) checkDisk(cmd *raftlogv1.Command) error {
 	free, err := n.cfg.FreeBytes()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	floor := n.cfg.FreeBytesFloor
-	switch kind {
-	case raftlogv1.CommandType_COMMAND_TYPE_COMMIT_BLOB,
-		raftlogv1.CommandType_COMMAND_TYPE_REGISTER_MODULE,
+	switch cmd.GetType() {
+	case raftlogv1.CommandType_COMMAND_TYPE_COMMIT_BLOB:
+		if free < floor && commitsProof(cmd) {
+			floor /= HardFloorDivisor
+		}
+	case raftlogv1.CommandType_COMMAND_TYPE_REGISTER_MODULE,
 		raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_LIBRARY,
 		raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_SEAL,
 		raftlogv1.CommandType_COMMAND_TYPE_OPEN_STUDY,
@@ -203,4 +207,11 @@ func (n *Node) checkDisk(kind raftlogv1.CommandType) error {
 		return fmt.Errorf("%w: %d bytes are free, the minimum is %d", ErrDiskFull, free, floor)
 	}
 	return nil
+}
+
+// commitsProof reports whether a CommitBlob names a part of a proof, which ends accepted work.
+func commitsProof(cmd *raftlogv1.Command) bool {
+	var commit raftlogv1.CommitBlob
+	err := proto.Unmarshal(cmd.GetBody(), &commit)
+	return err == nil && commit.GetKind() == raftlogv1.BlobKind_BLOB_KIND_BUNDLE
 }

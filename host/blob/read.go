@@ -158,10 +158,10 @@ func (b Summed) Data() []byte { return b.data }
 
 // Put stores a blob of the node itself and returns its digest when it is durable. It
 // returns [ErrSize], [ErrQuota] or [ErrDiskFull].
-func (s *Store) Put(data []byte) (abi.Digest, error) { return s.PutSummed(Sum(data)) }
+func (s *Store) Put(data []byte) (abi.Digest, error) { return s.PutSummed(Sum(data), false) }
 
-// PutSummed is [Store.Put] for bytes whose digest is known.
-func (s *Store) PutSummed(b Summed) (abi.Digest, error) {
+// PutSummed is [Store.Put] for bytes whose digest is known. owed is as in [Upload].
+func (s *Store) PutSummed(b Summed, owed bool) (abi.Digest, error) {
 	data, d := b.data, b.digest
 	if len(data) == 0 || len(data) > BytesMax {
 		return d, fmt.Errorf("%w: %d bytes", ErrSize, len(data))
@@ -170,7 +170,7 @@ func (s *Store) PutSummed(b Summed) (abi.Digest, error) {
 		return d, nil
 	}
 	s.mu.Lock()
-	err := s.admit(int64(len(data)))
+	err := s.admit(int64(len(data)), owed)
 	s.puts++
 	name := filepath.Join(s.uploadDir(), "put-"+strconv.FormatUint(s.puts, 10)+putSuffix)
 	s.mu.Unlock()

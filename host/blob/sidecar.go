@@ -38,6 +38,9 @@ type Upload struct {
 	Owner abi.Address
 	// Posted says that the chunks come in messages of clients and have [PostedBytes].
 	Posted bool
+	// Owed says that an accepted task needs the blob, which may then use a part of the floor. It is
+	// not stored.
+	Owed bool
 }
 
 // UploadID names an upload. It follows from the upload's description, so that repeating

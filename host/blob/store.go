@@ -187,6 +187,8 @@ type Stats struct {
 	Bytes, UploadBytes int64
 	// FreeBytes and FloorBytes are those of the disk.
 	FreeBytes, FloorBytes int64
+	// BytesMax is [Config.TotalBytesMax].
+	BytesMax int64
 }
 
 // Stats returns the store's usage and the disk's free space.
@@ -200,6 +202,7 @@ func (s *Store) Stats() (Stats, error) {
 	return Stats{
 		Blobs: len(s.blobs), Uploads: len(s.uploads), Bytes: s.bytes,
 		UploadBytes: s.reserved(), FreeBytes: free, FloorBytes: s.cfg.FloorBytes,
+		BytesMax: s.cfg.TotalBytesMax,
 	}, nil
 }
 
@@ -263,11 +266,27 @@ func writeError(doing string, err error) error {
 func (s *Store) CheckRoom(bytes int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.admit(bytes)
+	return s.admit(bytes, false)
+}
+
+// CheckOwed is like [Store.CheckRoom], for the results and proofs of accepted tasks.
+func (s *Store) CheckOwed(bytes int64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.admit(bytes, true)
+}
+
+// floor returns the bytes that must stay free. Accepted tasks may use half of the floor, so that
+// they end although new work is refused. The rest is for the log.
+func (s *Store) floor(owed bool) int64 {
+	if owed {
+		return s.cfg.FloorBytes / 2
+	}
+	return s.cfg.FloorBytes
 }
 
 // admit refuses bytes for which there is no room. The caller holds mu.
-func (s *Store) admit(bytes int64) error {
+func (s *Store) admit(bytes int64, owed bool) error {
 	if s.failure != nil {
 		return s.failure
 	}
@@ -280,9 +299,9 @@ func (s *Store) admit(bytes int64) error {
 	if err != nil {
 		return err
 	}
-	if free-s.cfg.FloorBytes-bytes < s.missing() {
+	if free-s.floor(owed)-bytes < s.missing() {
 		return fmt.Errorf("%w: %d bytes are free, and %d must stay free", ErrDiskFull, free,
-			s.cfg.FloorBytes)
+			s.floor(owed))
 	}
 	return nil
 }

@@ -73,6 +73,18 @@ func (s *Store) missing() int64 {
 	return n
 }
 
+// UploadBytesOf returns how much of its quota an owner's open uploads take.
+func (s *Store) UploadBytesOf(owner abi.Address) (bytes int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, u := range s.uploads {
+		if u.Owner == owner {
+			bytes += u.Bytes
+		}
+	}
+	return bytes
+}
+
 // Start opens an upload, or finds the one that was opened with the same description, and
 // reports the missing chunks. None are missing from a Posted upload that was committed recently
 // and whose blob is still stored. ownerBytes is the owner's current usage and ownerBytesMax its
@@ -138,7 +150,7 @@ func (s *Store) reserve(u Upload, ownerBytes, ownerBytesMax int64) (*upload, err
 		return nil, fmt.Errorf("%w: %s holds %d of %d bytes, %d more are too many", ErrQuota,
 			u.Owner, ownerBytes, ownerBytesMax, u.Bytes)
 	}
-	if err := s.admit(u.Bytes); err != nil {
+	if err := s.admit(u.Bytes, u.Owed); err != nil {
 		return nil, err
 	}
 	return &upload{Upload: u, id: u.ID(), chunks: make([]abi.Digest, u.chunks()), trusted: true}, nil
@@ -219,7 +231,7 @@ func (s *Store) putChunk(u *upload, index int, data []byte, digest abi.Digest) e
 	if u.chunks[index] == digest && u.trusted {
 		return nil
 	}
-	if err := s.admitChunk(len(data)); err != nil {
+	if err := s.admitChunk(len(data), u.Owed); err != nil {
 		return err
 	}
 	if err := s.writeAt(s.uploadPath(id, partSuffix), data, int64(index)*u.chunkMax()); err != nil {
@@ -234,7 +246,7 @@ func (s *Store) putChunk(u *upload, index int, data []byte, digest abi.Digest) e
 }
 
 // admitChunk refuses a chunk when the disk filled up after the upload was admitted.
-func (s *Store) admitChunk(n int) error {
+func (s *Store) admitChunk(n int, owed bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure != nil {
@@ -244,9 +256,9 @@ func (s *Store) admitChunk(n int) error {
 	if err != nil {
 		return err
 	}
-	if free-s.cfg.FloorBytes < int64(n) {
+	if free-s.floor(owed) < int64(n) {
 		return fmt.Errorf("%w: %d bytes are free, and %d must stay free", ErrDiskFull, free,
-			s.cfg.FloorBytes)
+			s.floor(owed))
 	}
 	return nil
 }
@@ -455,11 +467,15 @@ func (s *Store) dropUpload(u *upload) {
 
 // Sweep drops the uploads that rested longer than the configured age, and returns how
 // many.
-func (s *Store) Sweep() int {
+func (s *Store) Sweep() int { return s.DropIdle(abi.Address{}, s.cfg.UploadAge) }
+
+// DropIdle drops an owner's uploads that rested longer than age, and returns how many. The zero
+// address stands for all owners.
+func (s *Store) DropIdle(owner abi.Address, age time.Duration) int {
 	s.mu.Lock()
 	var old []*upload
 	for _, u := range s.uploads {
-		if s.cfg.Now().Sub(u.touched) > s.cfg.UploadAge {
+		if (owner.IsZero() || u.Owner == owner) && s.cfg.Now().Sub(u.touched) > age {
 			old = append(old, u)
 		}
 	}

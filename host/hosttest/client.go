@@ -104,18 +104,25 @@ func Encrypt(tb testing.TB, plan *fhe.Plan, values []float64) *Question {
 	if err := fhe.WriteKeySet(&keys, set); err != nil {
 		tb.Fatal(err)
 	}
-	in := plan.Inputs[0]
+	keyed := &Question{Plan: plan, Secret: secret, KeySet: keys.Bytes()}
+	return keyed.With(tb, values)
+}
+
+// With returns a question about other values under the same keys.
+func (q *Question) With(tb testing.TB, values []float64) *Question {
+	tb.Helper()
+	in := q.Plan.Inputs[0]
 	padded := make([]float64, in.Length)
 	copy(padded, values)
-	cts, err := lattigo.EncryptVector(secret, in, padded, rand.Reader)
+	cts, err := lattigo.EncryptVector(q.Secret, in, padded, rand.Reader)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	input, err := fhe.EncodeCiphertexts(plan.Params, cts)
+	input, err := fhe.EncodeCiphertexts(q.Plan.Params, cts)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return &Question{Plan: plan, Secret: secret, KeySet: keys.Bytes(), Input: input}
+	return &Question{Plan: q.Plan, Secret: q.Secret, KeySet: q.KeySet, Input: input}
 }
 
 // Encrypt is [Encrypt] in the client's test.

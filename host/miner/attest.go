@@ -53,9 +53,7 @@ func (a *attester) run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	if commits := a.commits.Load(); commits != nil {
-		if err := commits.tidy(); err != nil {
-			a.Log.WarnContext(ctx, "deleting old key commitments failed", "error", err)
-		}
+		commits.tidyOrWarn(ctx)
 		work.Go(func() { commits.run(ctx) })
 	}
 	logbook.Repeat(ctx, a.bell, func(ctx context.Context) bool { return a.proveNext(ctx, &work) })

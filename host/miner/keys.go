@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -137,6 +138,7 @@ func (k *keyCommitter) run(ctx context.Context) {
 			k.Log.WarnContext(ctx, "committing to a key set failed", "key_set", d.set, "error", err)
 		case c != nil:
 			k.made.Add(1)
+			k.tidyOrWarn(ctx) // Clients renew their keys, so each new set tends to replace one.
 			k.Log.InfoContext(ctx, "committed to a key set", "key_set", d.set, "commitments", c.Digest(),
 				"seconds", k.Now().Sub(started).Seconds(), "bytes", len(c.Bytes()))
 		}
@@ -239,7 +241,14 @@ func (k *keyCommitter) find(
 	return c
 }
 
-// tidy deletes commitments to key sets that the store has no longer.
+func (k *keyCommitter) tidyOrWarn(ctx context.Context) {
+	if err := k.tidy(); err != nil {
+		k.Log.WarnContext(ctx, "deleting old key commitments failed", "error", err)
+	}
+}
+
+// tidy deletes commitments to key sets that the store has no longer. They are made again if such a
+// set returns.
 func (k *keyCommitter) tidy() error {
 	entries, err := os.ReadDir(k.dir)
 	if err != nil {
@@ -253,6 +262,9 @@ func (k *keyCommitter) tidy() error {
 			if _, held := k.store.Has(d); held {
 				continue
 			}
+			k.mu.Lock()
+			maps.DeleteFunc(k.seen, func(x keysFor, _ bool) bool { return x.set == d })
+			k.mu.Unlock()
 		}
 		err = errors.Join(err, os.Remove(filepath.Join(k.dir, e.Name())))
 	}

@@ -104,13 +104,15 @@ type Copy struct {
 	Regions []string
 	// Committed is set if the log names the blob already.
 	Committed bool
+	// Owed is set for the result or proof of an accepted task.
+	Owed bool
 }
 
 // CopyBlob has a node fetch a blob from this one, and returns when its copy is on stable storage.
 func (p *Peers) CopyBlob(ctx context.Context, to raftstore.Member, c Copy) error {
 	timeout := blobTimeout + time.Duration(c.Bytes/copyBytesPerSecond)*time.Second
 	_, err := ask(ctx, p, to, timeout, &peerv1.CopyBlobRequest{
-		Digest: c.Digest[:], Bytes: c.Bytes, Regions: c.Regions, Committed: c.Committed,
+		Digest: c.Digest[:], Bytes: c.Bytes, Regions: c.Regions, Committed: c.Committed, Owed: c.Owed,
 	}, (*link).CopyBlob)
 	return err
 }

@@ -162,7 +162,7 @@ func (s *service) CopyBlob(
 ) (*peerv1.CopyBlobResponse, error) {
 	err := s.Blobs.CopyBlob(ctx, caller(ctx), Copy{
 		Digest: abi.Digest(req.GetDigest()), Bytes: req.GetBytes(), Regions: req.GetRegions(),
-		Committed: req.GetCommitted(),
+		Committed: req.GetCommitted(), Owed: req.GetOwed(),
 	})
 	return &peerv1.CopyBlobResponse{}, s.failed(ctx, err)
 }

@@ -19,6 +19,8 @@ type cache struct {
 	order *list.List
 	blobs map[abi.Digest]*list.Element
 	bytes int64
+	// used has the blobs that were used since the last call of idle.
+	used map[abi.Digest]bool
 }
 
 type cached struct {
@@ -27,13 +29,16 @@ type cached struct {
 }
 
 func newCache() *cache {
-	return &cache{order: list.New(), blobs: make(map[abi.Digest]*list.Element)}
+	return &cache{
+		order: list.New(), blobs: make(map[abi.Digest]*list.Element), used: make(map[abi.Digest]bool),
+	}
 }
 
 // add lists a blob as just used.
 func (c *cache) add(d abi.Digest, bytes int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.used[d] = true
 	if e, ok := c.blobs[d]; ok {
 		c.order.MoveToFront(e)
 		return
@@ -57,8 +62,23 @@ func (c *cache) use(d abi.Digest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if e, ok := c.blobs[d]; ok {
+		c.used[d] = true
 		c.order.MoveToFront(e)
 	}
+}
+
+// idle returns the blobs that were not used since its last call.
+func (c *cache) idle() (digests []abi.Digest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for d := range c.blobs {
+		if !c.used[d] {
+			digests = append(digests, d)
+		}
+	}
+
+	clear(c.used)
+	return digests
 }
 
 func (c *cache) drop(d abi.Digest) {
@@ -107,6 +127,12 @@ func (s *Store) room(ctx context.Context, try func() error) error {
 func (s *Store) CheckRoom(bytes int64) error {
 	_, cached := s.cache.size()
 	return s.local.CheckRoom(bytes - cached)
+}
+
+// CheckOwed is [blob.Store.CheckOwed], with cached copies counted as free space.
+func (s *Store) CheckOwed(bytes int64) error {
+	_, cached := s.cache.size()
+	return s.local.CheckOwed(bytes - cached)
 }
 
 // evict deletes cached copies until they have at most that many bytes.

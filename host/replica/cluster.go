@@ -19,6 +19,9 @@ type Blob struct {
 	Holders []abi.Address
 	// Committed is set if the log names it, as it does all that comes from a [Directory].
 	Committed bool
+	// Owed is set if it belongs to one task that the cluster has accepted; see [blob.Upload]. InUse is
+	// set by a [Directory] while an open task needs it.
+	Owed, InUse bool
 }
 
 // allowed reports whether the blob may lie in a region; "" is a region that was not declared.

@@ -42,7 +42,12 @@ type download struct {
 }
 
 func (d *download) upload() blob.Upload {
-	return blob.Upload{Digest: d.blob.Digest, Bytes: d.blob.Bytes, Owner: d.store.cfg.Self}
+	// Replacing a lost copy can wait, and would take the room in which accepted tasks end.
+	replaces := d.why == holdings.Repair || d.why == holdings.Copy && d.blob.Committed
+	return blob.Upload{
+		Digest: d.blob.Digest, Bytes: d.blob.Bytes, Owner: d.store.cfg.Self,
+		Owed: d.blob.Owed && !replaces,
+	}
 }
 
 func (d *download) run(ctx context.Context) error {

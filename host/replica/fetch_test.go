@@ -334,3 +334,43 @@ func TestCache(t *testing.T) {
 		}
 	})
 }
+
+// TestShed: the third copy of an answer goes once its task is closed. Key sets, the blobs of open
+// tasks and the holders' copies stay.
+func TestShed(t *testing.T) {
+	inWorld(t, 1, five(), func(t *testing.T, w *world) {
+		holder, reader := w.nodes[0], w.nodes[4]
+		closed, open, keys := content(1, 1000), content(2, 1000), content(3, 1000)
+		for i, data := range [][]byte{closed, open, keys} {
+			if _, err := holder.publish(data); err != nil {
+				t.Fatal(err)
+			}
+
+			w.mu.Lock()
+			b := w.blobs[abi.SumDigest(data)]
+			b.Owed, b.InUse = i < 2, i == 1
+			w.blobs[b.Digest] = b
+			w.mu.Unlock()
+
+			if err := read(reader, data); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		reader.store.Shed(t.Context())
+		if !reader.has(closed) {
+			t.Error("a copy went while it was being read")
+		}
+
+		for range 2 {
+			reader.store.Shed(t.Context())
+			holder.store.Shed(t.Context())
+		}
+		if reader.has(closed) {
+			t.Error("the closed task's copy is still here")
+		}
+		if !reader.has(open) || !reader.has(keys) || !holder.has(closed) {
+			t.Error("a copy that is needed went with it")
+		}
+	})
+}

@@ -238,7 +238,7 @@ func (s *Store) PutSummed(
 	err = s.admit(d, why, func(matched func()) error {
 		matched()
 		return s.room(ctx, func() error {
-			_, err := s.local.PutSummed(b)
+			_, err := s.local.PutSummed(b, why == holdings.Run)
 			return err
 		})
 	})

@@ -22,6 +22,7 @@ func (s *Store) Run(ctx context.Context) {
 	defer work.Wait()
 	work.Go(func() { s.tellAll(ctx) })
 	work.Go(func() { s.repairAlways(ctx) })
+	work.Go(func() { s.shedAlways(ctx) })
 	if s.cfg.AuditInterval > 0 {
 		work.Go(func() { s.auditAlways(ctx) })
 	}

@@ -125,6 +125,9 @@ const (
 const (
 	// SummedProofs is version 3 of proofs.
 	SummedProofs = 9
+	// BoundedStorage prunes delivered answers when a disk or a quota is nearly full, and keeps proofs
+	// for a stated time.
+	BoundedStorage = 9
 	// BackwardBounds allows the compiler that admits a Plan by the backward walk of its noise.
 	BackwardBounds = 9
 	// LongArrays allows array fields of more than 4,096 elements.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -34,7 +35,7 @@ func (c *call) commitBlob(m *raftlogv1.CommitBlob) *Error {
 		}
 		return refuse(CodeInvalidArgument, "holders", "no node holds the blob")
 	}
-	if left := c.blobBytesLeft(blob.Owner); blob.SizeBytes > left {
+	if left := c.blobBytesLeft(blob.Owner); blob.SizeBytes > left && !c.owesProof(&blob) {
 		return refuse(CodeBlobQuota, "size_bytes",
 			"the blob has %d bytes, but %s has %d left of a quota of %d",
 			blob.SizeBytes, blob.Owner, left, c.policy.BlobBytesPerOwnerMax)
@@ -141,6 +142,13 @@ func (c *call) worksFor(client abi.Address) bool {
 	return slices.ContainsFunc(c.leases[c.signer], func(r taskRef) bool {
 		return c.tasks[r.id].Client == client
 	})
+}
+
+// owesProof reports whether a blob belongs to a proof that the signer makes for its owner. It may
+// exceed the quota, which had room for it when the task was admitted.
+func (c *call) owesProof(b *Blob) bool {
+	return c.level >= level.BoundedStorage && b.Kinds == 1<<BlobBundle && c.signer != b.Owner &&
+		c.worksFor(b.Owner)
 }
 
 // prolongs reports whether the signer is a node and the blob already exists. The blob then keeps

@@ -24,6 +24,7 @@ func (c *call) confirmTasks(m *raftlogv1.ConfirmTasks) *Error {
 		c.countUnfetched(old, -1)
 		t := *old
 		t.Confirmed = true
+		t.ProofReleased = m.GetReleaseProofs() && t.Attestation.OfProof()
 		c.tasks[t.ID] = &t
 		c.resp.Count++
 	}
@@ -55,20 +56,20 @@ type PruneScope uint8
 const (
 	// PruneAll selects all closed tasks.
 	PruneAll PruneScope = 0
-	// PruneConfirmed selects tasks whose clients have the answer and requested no proof. A client
-	// may still need a proof to show to a third party.
+	// PruneConfirmed selects tasks whose clients have the answer and need no proof. A client
+	// that has not released its proof may still show it to a third party.
 	PruneConfirmed PruneScope = 1
-	// PruneFetched selects all closed tasks except detached ones whose answers are unfetched.
+	// PruneFetched selects all closed tasks except detached and paid ones with unfetched answers.
 	PruneFetched PruneScope = 2
 )
 
-// has reports whether a task that ended is in the scope.
-func (p PruneScope) has(t *Task) bool {
+// inScope reports whether a task that ended is in a scope.
+func (s *State) inScope(t *Task, p PruneScope) bool {
 	switch p {
 	case PruneConfirmed:
-		return t.Confirmed && !t.Attestation.OfProof()
+		return t.Confirmed && (!t.Attestation.OfProof() || t.ProofReleased)
 	case PruneFetched:
-		return !t.awaitsClient()
+		return !s.awaited(t)
 	case PruneAll:
 	}
 	return true

@@ -1,6 +1,10 @@
 package state
 
-import raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+import (
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
+	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+)
 
 // pruneEventsMax is the approximate limit on the events of one pruning entry. Watchers buffer a few
 // thousand, and must rescan the state if they miss any.
@@ -15,14 +19,11 @@ func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 	if err != nil {
 		return err
 	}
-	if m.GetEndedBeforeMs() < 0 {
-		return refuse(CodeInvalidArgument, "ended_before_ms", "%d is not a valid time",
-			m.GetEndedBeforeMs())
+	selected, err := c.parseSelection(m)
+	if err != nil {
+		return err
 	}
-	scope := PruneScope(m.GetScope())
-	if m.GetScope() < 0 || m.GetScope() > raftlogv1.PruneScope_PRUNE_SCOPE_FETCHED {
-		return refuse(CodeInvalidArgument, "scope", "scope %d is unknown", m.GetScope())
-	}
+
 	dropped := 0
 	kept := c.order[:0:0]
 	for i, r := range c.order {
@@ -31,16 +32,54 @@ func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 			break
 		}
 		t := c.tasks[r.id]
-		if t.Open() || t.closedMS() >= m.GetEndedBeforeMs() || !scope.has(t) {
+		if t.Open() || c.nowMS < c.proofKeptUntilMS(t) || !selected(t) {
 			kept = append(kept, r)
 			continue
 		}
 		c.dropTask(t, m.GetForgetBlobs())
+		if m.GetForgetBlobs() && c.level >= level.BoundedStorage {
+			c.retireKeySet(t.KeySet)
+		}
 		dropped++
 	}
 	c.order = kept
 	c.resp.Count = uint32(dropped)
 	return nil
+}
+
+// parseSelection returns the test of whether a command prunes a closed task.
+func (c *call) parseSelection(m *raftlogv1.PruneTasks) (func(*Task) bool, *Error) {
+	if m.GetEndedBeforeMs() < 0 {
+		return nil, refuse(CodeInvalidArgument, "ended_before_ms", "%d is not a valid time",
+			m.GetEndedBeforeMs())
+	}
+	scope := PruneScope(m.GetScope())
+	if m.GetScope() < 0 || m.GetScope() > raftlogv1.PruneScope_PRUNE_SCOPE_FETCHED {
+		return nil, refuse(CodeInvalidArgument, "scope", "scope %d is unknown", m.GetScope())
+	}
+
+	if len(m.GetTaskIds()) == 0 {
+		return func(t *Task) bool {
+			return t.closedMS() < m.GetEndedBeforeMs() && c.inScope(t, scope)
+		}, nil
+	}
+
+	if n := len(m.GetTaskIds()); n > BatchMax {
+		return nil, refuse(CodeInvalidArgument, "task_ids", "%d tasks, the limit is %d", n, BatchMax)
+	}
+
+	named := make(map[abi.TaskID]bool)
+	for _, raw := range m.GetTaskIds() {
+		id, err := parseTaskID(raw)
+		if err != nil {
+			return nil, refuse(CodeInvalidArgument, "task_ids", "invalid task id of %d bytes", len(raw))
+		}
+		named[id] = true
+	}
+
+	return func(t *Task) bool {
+		return named[t.ID] && (c.spent(t, c.nowMS) || c.unclaimed(t, c.nowMS))
+	}, nil
 }
 
 // removeTask drops one task at its client's request.
@@ -78,10 +117,9 @@ func (c *call) dropTask(t *Task, forget bool) {
 	if !forget {
 		return
 	}
-	const disposable BlobKinds = 1<<BlobCiphertext | 1<<BlobBundle
 	for _, d := range t.blobs() {
 		b, ok := c.blobs[d]
-		if ok && c.refs[d].all == 0 && b.Kinds&^disposable == 0 &&
+		if ok && c.refs[d].all == 0 && b.Kinds.OfOneTask() &&
 			(b.Owner == t.Client || t.Charge.Price > 0 && b.Kinds == 1<<BlobBundle) {
 			c.dropBlob(b)
 		}

@@ -21,7 +21,7 @@ func (v *View) Surplus(scope PruneScope, closedBeforeMS int64, tasksMax, limit i
 		if found >= wanted || t.SubmittedMS >= closedBeforeMS {
 			break // log time does not run backwards, and neither does the order
 		}
-		if !t.Open() && t.closedMS() < closedBeforeMS && scope.has(t) {
+		if !t.Open() && t.closedMS() < closedBeforeMS && v.s.inScope(t, scope) {
 			found++
 		}
 	}

@@ -124,9 +124,12 @@ func (x *script) buildTask(verb string, f fields, r Request) (*raftlogv1.Command
 		return NewCommand(r, &raftlogv1.PruneTasks{
 			EndedBeforeMs: f.num("before", 0), Limit: uint32(f.num("limit", 100)),
 			ForgetBlobs: f["forget"] == "yes", Scope: raftlogv1.PruneScope(f.num("scope", 0)),
+			TaskIds: x.digests(f["tasks"]),
 		})
 	case "confirm":
-		return NewCommand(r, &raftlogv1.ConfirmTasks{TaskIds: x.digests(f["tasks"])})
+		return NewCommand(r, &raftlogv1.ConfirmTasks{
+			TaskIds: x.digests(f["tasks"]), ReleaseProofs: f["release"] == "yes",
+		})
 	}
 	return x.buildAttestation(verb, f, r)
 }

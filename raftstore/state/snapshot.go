@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 const (
@@ -409,6 +410,9 @@ func codeTask(c *coder, t *Task) {
 		c.boolean(&t.ProofLater)
 		c.boolean(&t.Detached)
 		c.boolean(&t.Confirmed)
+	}
+	if c.version >= snapshotClustered+level.BoundedStorage && t.Confirmed && t.Attestation.OfProof() {
+		c.boolean(&t.ProofReleased)
 	}
 }
 

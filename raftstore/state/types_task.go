@@ -160,6 +160,8 @@ type Task struct {
 	// Detached is set if the answer is kept until the client fetches it, and Confirmed once the
 	// client has it.
 	Detached, Confirmed bool
+	// ProofReleased is set if the client has confirmed the answer, and will not fetch the proof again.
+	ProofReleased bool
 
 	State TaskState
 	// Attempts counts the leases so far, those for another proof included.

@@ -14,9 +14,8 @@ import (
 // A key set is kept for a time after its last use, and for as long as a task names it. Clients
 // upload it again when it is gone. They replace small ones often, so those go sooner.
 const (
-	keySetLife          = 30 * 24 * time.Hour
-	smallKeySetLife     = 24 * time.Hour
-	smallKeySetBytesMax = 64 << 20
+	keySetLife      = 30 * 24 * time.Hour
+	smallKeySetLife = 24 * time.Hour
 )
 
 // backupLife is how long a backup can be fetched after it was made.
@@ -39,10 +38,12 @@ type Catalog struct {
 // milliseconds; 0 means never.
 func (c *Catalog) Life(k state.BlobKind, size, fromMS int64) int64 {
 	switch k {
-	case state.BlobCiphertext, state.BlobBundle:
+	case state.BlobCiphertext:
 		return fromMS + c.Retention.Milliseconds()
+	case state.BlobBundle: // No task refers to key commitments, which must outlast their proofs.
+		return fromMS + max(c.Retention.Milliseconds(), 2*state.ProofKeptMS)
 	case state.BlobKeySet:
-		if size <= smallKeySetBytesMax {
+		if size <= state.SmallKeySetBytesMax {
 			return fromMS + smallKeySetLife.Milliseconds()
 		}
 		return fromMS + keySetLife.Milliseconds()
@@ -81,6 +82,7 @@ func (c *Catalog) Record(
 func (c *Catalog) Publish(
 	ctx context.Context, x replica.Blob, kind state.BlobKind, owner abi.Address,
 ) error {
+	x.Owed = kind == state.BlobBundle
 	return c.Replicas.Publish(ctx, x, func(ctx context.Context, by []abi.Address) error {
 		return c.Record(ctx, x, kind, owner, by)
 	})

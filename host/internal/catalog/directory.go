@@ -42,6 +42,7 @@ func (d Directory) Blob(digest abi.Digest) (b replica.Blob, known bool, err erro
 	err = d.Raft.ReadStale(func(v *state.View) error {
 		found, ok := v.Blob(digest)
 		b, known = ReplicaBlob(&found), ok
+		b.InUse = v.BlobInUse(digest)
 		return nil
 	})
 	return b, known, err
@@ -51,7 +52,7 @@ func (d Directory) Blob(digest abi.Digest) (b replica.Blob, known bool, err erro
 func ReplicaBlob(b *state.Blob) replica.Blob {
 	return replica.Blob{
 		Digest: b.Digest, Bytes: int64(b.SizeBytes), Regions: b.Regions, Holders: b.Holders,
-		Committed: true,
+		Committed: true, Owed: b.Kinds.OfOneTask(),
 	}
 }
 
@@ -127,7 +128,7 @@ func (p BlobPeers) CopyBlob(ctx context.Context, node abi.Address, b replica.Blo
 		return err
 	}
 	return p.Peers.CopyBlob(ctx, m, peer.Copy{
-		Digest: b.Digest, Bytes: b.Bytes, Regions: b.Regions, Committed: b.Committed,
+		Digest: b.Digest, Bytes: b.Bytes, Regions: b.Regions, Committed: b.Committed, Owed: b.Owed,
 	})
 }
 
@@ -156,7 +157,7 @@ func (s BlobServer) ReadBlob(
 // CopyBlob implements peer.Blobs.
 func (s BlobServer) CopyBlob(ctx context.Context, from abi.Address, c peer.Copy) error {
 	return s.Replicas.ServeCopy(ctx, from, replica.Blob{
-		Digest: c.Digest, Bytes: c.Bytes, Regions: c.Regions, Committed: c.Committed,
+		Digest: c.Digest, Bytes: c.Bytes, Regions: c.Regions, Committed: c.Committed, Owed: c.Owed,
 	})
 }
 

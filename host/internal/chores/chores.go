@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/internal/logbook"
 	"github.com/cerberus-host/cerberus/host/replica"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -36,6 +37,8 @@ type Config struct {
 	Interval  time.Duration
 	// TasksKept is how many tasks are kept before the oldest ended ones go early.
 	TasksKept int
+	// OthersWant returns a new map of the bytes that other nodes ask the leader to free.
+	OthersWant func() map[abi.Address]int64
 	// Drop ends the raft connections of a node that does not vote any more, Removed is called
 	// when this one is no member.
 	Drop    func(abi.Address)
@@ -48,10 +51,12 @@ type Chores struct {
 
 	// members are those that follow last saw, true for voters.
 	members map[abi.Address]bool
+	// making is held by [Chores.MakeRoom].
+	making ctxmutex.Mutex
 }
 
 // New returns the Chores of a node.
-func New(cfg Config) *Chores { return &Chores{Config: cfg} }
+func New(cfg Config) *Chores { return &Chores{Config: cfg, making: ctxmutex.New()} }
 
 // Follow notifies the listeners of changes and deletes the blobs that the log forgot, until ctx
 // ends.
@@ -218,7 +223,7 @@ const (
 	// keptLeast is how long an ended task is kept, however many there are: its client may still be on
 	// the way to its result. Those whose clients have it go after this time if there is room, and at
 	// once if there is not.
-	keptLeast = time.Hour
+	keptLeast = state.UnconfirmedKeptMS * time.Millisecond
 )
 
 // level is the cluster's. It never sinks: an older state leads to an older command at most.

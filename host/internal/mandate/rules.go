@@ -288,9 +288,11 @@ func cancelTask(
 }
 
 func confirmTasks(
-	_ grant, req *cerberusv1.ConfirmTasksRequest, _ *raftlogv1.ConfirmTasks,
+	_ grant, req *cerberusv1.ConfirmTasksRequest, got *raftlogv1.ConfirmTasks,
 ) *raftlogv1.ConfirmTasks {
-	return &raftlogv1.ConfirmTasks{TaskIds: req.GetIds()}
+	// A node must leave out the release below level 9.
+	release := req.GetReleaseProofs() && got.GetReleaseProofs()
+	return &raftlogv1.ConfirmTasks{TaskIds: req.GetIds(), ReleaseProofs: release}
 }
 
 func removeTask(

@@ -22,6 +22,10 @@ func Finish(
 	ctx context.Context, c *catalog.Catalog, t *state.Task, cmd *raftlogv1.FinishTask,
 	blobs []replica.Blob,
 ) error {
+	for i := range blobs {
+		blobs[i].Owed = true
+	}
+
 	return c.Replicas.PublishAll(ctx, blobs, func(ctx context.Context, by [][]abi.Address) error {
 		err := commit(ctx, c, cmd, blobs, by, t.Client)
 		if t.Charge.Price > 0 && errors.Is(err, &state.Error{Code: state.CodeBlobQuota}) {

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -31,6 +32,8 @@ type Blobs struct {
 	metrics *telemetry.Metrics
 	// uploaded, if not nil, is told of every key set that was uploaded.
 	uploaded func(abi.Digest)
+	// makeRoom is [Config.MakeRoom].
+	makeRoom func(context.Context, abi.Address, int64)
 	// backup is the latest backup that could not be stored.
 	backup memoryBackup
 }
@@ -55,11 +58,9 @@ func (b *Blobs) StartUpload(
 	}
 	var known state.Blob
 	var complete bool
-	var owned, ownedMax int64
 	err := b.read(ctx, func(v *state.View) error {
 		known, complete = v.Blob(up.Digest)
-		owned = int64(v.OwnedBytes(caller.Address))
-		ownedMax = int64(v.Policy().BlobBytesPerOwnerMax)
+		complete = complete && !b.expiresSoon(v, &known)
 		if err := b.inRegions(v, req.GetRegions()); err != nil {
 			return err
 		}
@@ -82,7 +83,11 @@ func (b *Blobs) StartUpload(
 		slices.Equal(known.Regions, req.GetRegions()) && b.there(&known) {
 		return &cerberusv1.StartUploadResponse{Complete: true}, b.keep(ctx, known, up)
 	}
-	progress, err := b.catalog.Replicas.StartUpload(ctx, up, owned, ownedMax)
+	var progress blob.Progress
+	err = b.withRoom(ctx, up.Owner, up.Bytes, func() (err error) {
+		progress, err = b.startUpload(ctx, up)
+		return err
+	})
 	if err != nil {
 		return nil, refusal(err)
 	}
@@ -95,6 +100,60 @@ func (b *Blobs) StartUpload(
 		})
 	}
 	return out, nil
+}
+
+// expiresSoon reports whether the log may forget a blob before [Blobs.keep] has prolonged its life.
+// Its holders would then delete a blob that the log names again, so it is better uploaded anew.
+func (b *Blobs) expiresSoon(v *state.View, known *state.Blob) bool {
+	const marginMS = 20_000
+
+	return known.ExpiresMS != 0 && v.BlobReferences(known.Digest) == 0 &&
+		known.ExpiresMS-b.LogTime().UnixMilli() < marginMS
+}
+
+func (b *Blobs) startUpload(ctx context.Context, up blob.Upload) (blob.Progress, error) {
+	var owned, ownedMax int64
+	err := b.Raft.ReadStale(func(v *state.View) error { // The caller has just read the newest state.
+		owned = int64(v.OwnedBytes(up.Owner))
+		ownedMax = int64(v.Policy().BlobBytesPerOwnerMax)
+		return nil
+	})
+	if err != nil {
+		return blob.Progress{}, err
+	}
+	return b.catalog.Replicas.StartUpload(ctx, up, owned, ownedMax)
+}
+
+// withRoom calls try. If a disk or a quota is full, it prunes delivered answers and calls it again.
+func (b *Blobs) withRoom(
+	ctx context.Context, owner abi.Address, bytes int64, try func() error,
+) error {
+	err := try()
+	if !errors.Is(err, blob.ErrDiskFull) && !errors.Is(err, blob.ErrQuota) &&
+		!errors.Is(err, &api.Error{Reason: api.BlobQuota}) {
+		return err
+	}
+
+	b.makeRoom(ctx, owner, bytes)
+	if err := b.read(ctx, func(*state.View) error { return nil }); err != nil {
+		return err // This node has yet to apply the pruning.
+	}
+	return try()
+}
+
+// checkOwed refuses a task if this node could not store its result and proof, of some bytes,
+// beside its share of those of the module's open tasks.
+func (b *Blobs) checkOwed(module abi.Digest, bytes int64) error {
+	var owed int64
+	err := b.Raft.ReadStale(func(v *state.View) error {
+		copies := int64(v.OpenTasksOf(module) * v.CopiesWanted(nil))
+		owed = bytes + bytes*copies/int64(max(1, v.Counts().Nodes))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return b.catalog.Replicas.CheckOwed(owed)
 }
 
 // there reports whether a committed blob can be read: the log may name this node as the only

@@ -24,6 +24,7 @@ func protoAttestation(v *state.View, t *state.Task) *cerberusv1.Attestation {
 	default:
 		out.BundleDigest, out.StatementDigest = a.Bundle[:], a.Statement[:]
 		out.BundleBytes, out.ProvedMs = blobBytes(v, a.Bundle), a.ProvedMS
+		out.KeptUntilMs = v.ProofKeptUntilMS(t)
 	}
 	if !a.Lease.Node.IsZero() {
 		out.Miner = a.Lease.Node[:]

@@ -51,6 +51,8 @@ type Config struct {
 	MemoryBytes int64
 	// Ready returns nil, or why the node takes no tasks now.
 	Ready func() error
+	// MakeRoom prunes delivered answers so that this node can store an owner's bytes.
+	MakeRoom func(ctx context.Context, owner abi.Address, bytes int64)
 	// Uploaded, if not nil, is told of every key set that was uploaded.
 	Uploaded func(abi.Digest)
 	// Submitted, if not nil, is told of the key set of every task that is submitted here and asks for
@@ -82,6 +84,7 @@ func New(cfg Config) *Service {
 	}
 	blobs := &Blobs{
 		base: f, store: cfg.Store, catalog: cfg.Catalog, metrics: cfg.Metrics, uploaded: cfg.Uploaded,
+		makeRoom: cfg.MakeRoom,
 	}
 	return &Service{
 		base: f, workers: cfg.Workers,

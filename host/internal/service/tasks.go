@@ -288,8 +288,8 @@ func (b *Tasks) prepare(ctx context.Context, t worker.Task) error {
 	return b.blobs.readRefusal(err, t.Module)
 }
 
-// haveRoom refuses a task whose result, or the proof of it, its client has no room for: it would be
-// run in vain. What other tasks of the client will store is not known yet.
+// haveRoom refuses a task whose result, or the proof of it, has no room on this node or in its
+// client's quota, even after pruning: it would be run in vain.
 func (b *Tasks) haveRoom(
 	ctx context.Context, caller api.Caller, t worker.Task, proof bool,
 ) error {
@@ -304,6 +304,16 @@ func (b *Tasks) haveRoom(
 	for _, data := range t.Enclosed {
 		room += int64(len(data.Data()))
 	}
+	return refusal(b.blobs.withRoom(ctx, caller.Address, room, func() error {
+		if err := b.blobs.checkOwed(t.Module, room); err != nil {
+			return err
+		}
+		return b.checkQuota(ctx, caller, room)
+	}))
+}
+
+// checkQuota refuses a task that stores more bytes than its client has left.
+func (b *Tasks) checkQuota(ctx context.Context, caller api.Caller, room int64) error {
 	return b.read(ctx, func(v *state.View) error {
 		if left := v.BlobBytesLeft(caller.Address); uint64(room) > left {
 			return &api.Error{
@@ -480,8 +490,10 @@ func (b *Tasks) ConfirmTasks(
 ) (*cerberusv1.ConfirmTasksResponse, error) {
 	caller := api.CallerFrom(ctx)
 	known := false
+	cmd := &raftlogv1.ConfirmTasks{TaskIds: req.GetIds()}
 	err := b.read(ctx, func(v *state.View) error {
 		known = v.Level() >= level.ResultConfirmation
+		cmd.ReleaseProofs = req.GetReleaseProofs() && v.Level() >= level.BoundedStorage
 		if slices.ContainsFunc(req.GetIds(), func(id []byte) bool {
 			t, there := v.Task(abi.TaskID(id))
 			return there && t.Client == caller.Address
@@ -493,7 +505,7 @@ func (b *Tasks) ConfirmTasks(
 	if err != nil || !known {
 		return &cerberusv1.ConfirmTasksResponse{}, err
 	}
-	_, err = proposeFor(ctx, b.base, caller, &raftlogv1.ConfirmTasks{TaskIds: req.GetIds()})
+	_, err = proposeFor(ctx, b.base, caller, cmd)
 	return &cerberusv1.ConfirmTasksResponse{}, err
 }
 

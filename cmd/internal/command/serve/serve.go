@@ -98,6 +98,7 @@ func New(env *cli.Env) *cobra.Command {
 	flags.Lookup("garbled").Usage = "always, never, or auto to let a new version withdraw garbled rows"
 	flags.BoolVar(&f.confidential, "confidential-results", false,
 		"no result reaches the vendor or the public, so calls may share keys")
+	f.Open.Ephemeral = true
 	flags.BoolVar(&f.Open.Shareable, "proofs", false,
 		"let callers fetch a public Brain's proofs")
 	flags.StringVar(&f.record, "record", "",

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -85,6 +86,14 @@ func (s *Server) proofToken(apiKey string, r *client.Result) string {
 		return ""
 	}
 	return s.proofs.token(r.Attestation.Bundle, apiKey)
+}
+
+// proofUntil returns how long a result's token is sure to work, or "" if that is unknown.
+func proofUntil(token string, r *client.Result) string {
+	if token == "" || r.ProofUntil.IsZero() {
+		return ""
+	}
+	return r.ProofUntil.Format(time.RFC3339)
 }
 
 // GetProof implements the method of ProofService.

@@ -222,6 +222,7 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 		default:
 			results[i] = c.result(s.work(), answers[i])
 			results[i].ProofToken = s.proofToken(c.apiKey, answers[i].Result)
+			results[i].ProofUntil = proofUntil(results[i].GetProofToken(), answers[i].Result)
 		}
 		if answers != nil {
 			results[i].Price = answers[i].Cost.Price

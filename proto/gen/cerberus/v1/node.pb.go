@@ -567,9 +567,11 @@ type NodeHealth struct {
 	// The bookings that are overdue; absent if there are none.
 	BookingBacklog *BookingBacklog `protobuf:"bytes,15,opt,name=booking_backlog,json=bookingBacklog,proto3" json:"booking_backlog,omitempty"`
 	// The vouchers that it has given up booking since it started.
-	VouchersLost  uint64 `protobuf:"varint,16,opt,name=vouchers_lost,json=vouchersLost,proto3" json:"vouchers_lost,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	VouchersLost uint64 `protobuf:"varint,16,opt,name=vouchers_lost,json=vouchersLost,proto3" json:"vouchers_lost,omitempty"`
+	// The bytes that it asks the leader to free on its disk, by pruning delivered answers.
+	RoomWantedBytes int64 `protobuf:"varint,17,opt,name=room_wanted_bytes,json=roomWantedBytes,proto3" json:"room_wanted_bytes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *NodeHealth) Reset() {
@@ -710,6 +712,13 @@ func (x *NodeHealth) GetBookingBacklog() *BookingBacklog {
 func (x *NodeHealth) GetVouchersLost() uint64 {
 	if x != nil {
 		return x.VouchersLost
+	}
+	return 0
+}
+
+func (x *NodeHealth) GetRoomWantedBytes() int64 {
+	if x != nil {
+		return x.RoomWantedBytes
 	}
 	return 0
 }
@@ -3320,7 +3329,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
 	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
-	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\x98\x06\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xc4\x06\n" +
 	"\n" +
 	"NodeHealth\x122\n" +
 	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
@@ -3339,7 +3348,8 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\rfailed_audits\x18\r \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\ffailedAudits\x12:\n" +
 	"\x10unreachable_from\x18\x0e \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x0funreachableFrom\x12D\n" +
 	"\x0fbooking_backlog\x18\x0f \x01(\v2\x1b.cerberus.v1.BookingBacklogR\x0ebookingBacklog\x12#\n" +
-	"\rvouchers_lost\x18\x10 \x01(\x04R\fvouchersLost\"\x85\x01\n" +
+	"\rvouchers_lost\x18\x10 \x01(\x04R\fvouchersLost\x12*\n" +
+	"\x11room_wanted_bytes\x18\x11 \x01(\x03R\x0froomWantedBytes\"\x85\x01\n" +
 	"\x0eBookingBacklog\x12\x1a\n" +
 	"\bvouchers\x18\x01 \x01(\rR\bvouchers\x12\x1b\n" +
 	"\texpiry_ms\x18\x02 \x01(\x03R\bexpiryMs\x12\x1e\n" +

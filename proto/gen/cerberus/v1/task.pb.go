@@ -583,7 +583,10 @@ type Attestation struct {
 	// never PROVED: it stays PENDING until they have decided.
 	ByRerun bool `protobuf:"varint,15,opt,name=by_rerun,json=byRerun,proto3" json:"by_rerun,omitempty"`
 	// With by_rerun, the digest that verdicts have in place of a bundle's.
-	RunDigest     []byte `protobuf:"bytes,16,opt,name=run_digest,json=runDigest,proto3" json:"run_digest,omitempty"`
+	RunDigest []byte `protobuf:"bytes,16,opt,name=run_digest,json=runDigest,proto3" json:"run_digest,omitempty"`
+	// Until when the cluster keeps the proof even if it is short of space, in milliseconds since 1970;
+	// 0 if it promises no time.
+	KeptUntilMs   int64 `protobuf:"varint,17,opt,name=kept_until_ms,json=keptUntilMs,proto3" json:"kept_until_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -728,6 +731,13 @@ func (x *Attestation) GetRunDigest() []byte {
 		return x.RunDigest
 	}
 	return nil
+}
+
+func (x *Attestation) GetKeptUntilMs() int64 {
+	if x != nil {
+		return x.KeptUntilMs
+	}
+	return 0
 }
 
 type Verdict struct {
@@ -1520,8 +1530,10 @@ func (x *RemoveTaskResponse) GetHoldings() []*Holding {
 }
 
 type ConfirmTasksRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Ids   [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// Whether the client will not fetch their proofs again, which ends Attestation.kept_until_ms.
+	ReleaseProofs bool `protobuf:"varint,2,opt,name=release_proofs,json=releaseProofs,proto3" json:"release_proofs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1561,6 +1573,13 @@ func (x *ConfirmTasksRequest) GetIds() [][]byte {
 		return x.Ids
 	}
 	return nil
+}
+
+func (x *ConfirmTasksRequest) GetReleaseProofs() bool {
+	if x != nil {
+		return x.ReleaseProofs
+	}
+	return false
 }
 
 type ConfirmTasksResponse struct {
@@ -1730,7 +1749,7 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\x05payer\x18\x18 \x01(\fR\x05payer\x12\"\n" +
 	"\rproof_wait_ms\x18\x19 \x01(\x03R\vproofWaitMs\x12\x18\n" +
 	"\awaiting\x18\x1a \x01(\tR\awaiting\x12\x16\n" +
-	"\x06bonded\x18\x1b \x01(\bR\x06bonded\"\xe9\x04\n" +
+	"\x06bonded\x18\x1b \x01(\bR\x06bonded\"\x8d\x05\n" +
 	"\vAttestation\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.cerberus.v1.AttestationStateR\x05state\x12#\n" +
 	"\rbundle_digest\x18\x02 \x01(\fR\fbundleDigest\x12!\n" +
@@ -1749,7 +1768,8 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\aoutputs\x18\x0e \x03(\v2\x16.cerberus.v1.NamedBlobB\b\xbaH\x05\x92\x01\x02\x10\x10R\aoutputs\x12\x19\n" +
 	"\bby_rerun\x18\x0f \x01(\bR\abyRerun\x12\x1d\n" +
 	"\n" +
-	"run_digest\x18\x10 \x01(\fR\trunDigest\"\x92\x01\n" +
+	"run_digest\x18\x10 \x01(\fR\trunDigest\x12\"\n" +
+	"\rkept_until_ms\x18\x11 \x01(\x03R\vkeptUntilMs\"\x92\x01\n" +
 	"\aVerdict\x12\x1c\n" +
 	"\tvalidator\x18\x01 \x01(\fR\tvalidator\x12\x1a\n" +
 	"\baccepted\x18\x02 \x01(\bR\baccepted\x12\x16\n" +
@@ -1803,9 +1823,10 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\x11RemoveTaskRequest\x12\x17\n" +
 	"\x02id\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x02id\"F\n" +
 	"\x12RemoveTaskResponse\x120\n" +
-	"\bholdings\x18\x01 \x03(\v2\x14.cerberus.v1.HoldingR\bholdings\":\n" +
+	"\bholdings\x18\x01 \x03(\v2\x14.cerberus.v1.HoldingR\bholdings\"a\n" +
 	"\x13ConfirmTasksRequest\x12#\n" +
-	"\x03ids\x18\x01 \x03(\fB\x11\xbaH\x0e\x92\x01\v\b\x01\x10\x80\x02\"\x04z\x02h R\x03ids\"\x16\n" +
+	"\x03ids\x18\x01 \x03(\fB\x11\xbaH\x0e\x92\x01\v\b\x01\x10\x80\x02\"\x04z\x02h R\x03ids\x12%\n" +
+	"\x0erelease_proofs\x18\x02 \x01(\bR\rreleaseProofs\"\x16\n" +
 	"\x14ConfirmTasksResponse\".\n" +
 	"\x13GetPlacementRequest\x12\x17\n" +
 	"\x02id\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x02id\"H\n" +

@@ -1497,7 +1497,9 @@ type CopyBlobRequest struct {
 	Regions []string `protobuf:"bytes,3,rep,name=regions,proto3" json:"regions,omitempty"`
 	// Whether the log names the blob already. A node that finds that it does not refuses: the blob
 	// was forgotten meanwhile, and must not come back.
-	Committed     bool `protobuf:"varint,4,opt,name=committed,proto3" json:"committed,omitempty"`
+	Committed bool `protobuf:"varint,4,opt,name=committed,proto3" json:"committed,omitempty"`
+	// Whether it is the result or proof of an accepted task, which may use part of the disk's floor.
+	Owed          bool `protobuf:"varint,5,opt,name=owed,proto3" json:"owed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1556,6 +1558,13 @@ func (x *CopyBlobRequest) GetRegions() []string {
 func (x *CopyBlobRequest) GetCommitted() bool {
 	if x != nil {
 		return x.Committed
+	}
+	return false
+}
+
+func (x *CopyBlobRequest) GetOwed() bool {
+	if x != nil {
+		return x.Owed
 	}
 	return false
 }
@@ -1887,13 +1896,14 @@ const file_cerberus_peer_v1_peer_proto_rawDesc = "" +
 	"\x10ReadBlobResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x1f\n" +
 	"\vtotal_bytes\x18\x02 \x01(\x03R\n" +
-	"totalBytes\"\x99\x01\n" +
+	"totalBytes\"\xad\x01\n" +
 	"\x0fCopyBlobRequest\x12\x1f\n" +
 	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12#\n" +
 	"\x05bytes\x18\x02 \x01(\x03B\r\xbaH\n" +
 	"\"\b\x18\x80\x80\x80\x80\x10 \x00R\x05bytes\x12\"\n" +
 	"\aregions\x18\x03 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\aregions\x12\x1c\n" +
-	"\tcommitted\x18\x04 \x01(\bR\tcommitted\"\x12\n" +
+	"\tcommitted\x18\x04 \x01(\bR\tcommitted\x12\x12\n" +
+	"\x04owed\x18\x05 \x01(\bR\x04owed\"\x12\n" +
 	"\x10CopyBlobResponse\"5\n" +
 	"\x12SignHoldingRequest\x12\x1f\n" +
 	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\"G\n" +

@@ -173,7 +173,7 @@ type PruneScope int32
 const (
 	// All.
 	PruneScope_PRUNE_SCOPE_UNSPECIFIED PruneScope = 0
-	// Those whose clients have confirmed that they have the answer, and asked for no proof.
+	// Those whose clients have confirmed that they have the answer, and need no proof.
 	PruneScope_PRUNE_SCOPE_CONFIRMED PruneScope = 1
 	// All but those whose clients come back for an answer that they do not have yet.
 	PruneScope_PRUNE_SCOPE_FETCHED PruneScope = 2
@@ -1236,7 +1236,10 @@ type PruneTasks struct {
 	// refers to them. Entries without the field leave them until they expire.
 	ForgetBlobs bool `protobuf:"varint,3,opt,name=forget_blobs,json=forgetBlobs,proto3" json:"forget_blobs,omitempty"`
 	// Which of them.
-	Scope         PruneScope `protobuf:"varint,4,opt,name=scope,proto3,enum=cerberus.raftlog.v1.PruneScope" json:"scope,omitempty"`
+	Scope PruneScope `protobuf:"varint,4,opt,name=scope,proto3,enum=cerberus.raftlog.v1.PruneScope" json:"scope,omitempty"`
+	// If not empty, only these tasks, at most 1024. They go to free bytes, so each stays if its client
+	// may still need it.
+	TaskIds       [][]byte `protobuf:"bytes,5,rep,name=task_ids,json=taskIds,proto3" json:"task_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1299,6 +1302,13 @@ func (x *PruneTasks) GetScope() PruneScope {
 	return PruneScope_PRUNE_SCOPE_UNSPECIFIED
 }
 
+func (x *PruneTasks) GetTaskIds() [][]byte {
+	if x != nil {
+		return x.TaskIds
+	}
+	return nil
+}
+
 // RemoveTask drops one ended task, and its inputs, outputs and bundle as far as nothing else
 // refers to them. Its client and admins only.
 type RemoveTask struct {
@@ -1346,12 +1356,14 @@ func (x *RemoveTask) GetTaskId() []byte {
 	return nil
 }
 
-// ConfirmTasks says that a client has the answers to tasks of its own: those without a proof may go
+// ConfirmTasks says that a client has the answers to tasks of its own, which may then go
 // early. Unknown tasks are passed over, and so are those of others.
 type ConfirmTasks struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Which tasks, 1 to 256.
-	TaskIds       [][]byte `protobuf:"bytes,1,rep,name=task_ids,json=taskIds,proto3" json:"task_ids,omitempty"`
+	TaskIds [][]byte `protobuf:"bytes,1,rep,name=task_ids,json=taskIds,proto3" json:"task_ids,omitempty"`
+	// Whether the client will not fetch their proofs again.
+	ReleaseProofs bool `protobuf:"varint,2,opt,name=release_proofs,json=releaseProofs,proto3" json:"release_proofs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1391,6 +1403,13 @@ func (x *ConfirmTasks) GetTaskIds() [][]byte {
 		return x.TaskIds
 	}
 	return nil
+}
+
+func (x *ConfirmTasks) GetReleaseProofs() bool {
+	if x != nil {
+		return x.ReleaseProofs
+	}
+	return false
 }
 
 var File_cerberus_raftlog_v1_task_proto protoreflect.FileDescriptor
@@ -1481,18 +1500,20 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\baccepted\x18\x05 \x01(\bR\baccepted\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1c\n" +
 	"\tsignature\x18\a \x01(\fR\tsignature\x12\x1a\n" +
-	"\x05claim\x18\b \x01(\fB\x04\xa0\xbb\x18\x06R\x05claim\"\xaa\x01\n" +
+	"\x05claim\x18\b \x01(\fB\x04\xa0\xbb\x18\x06R\x05claim\"\xcb\x01\n" +
 	"\n" +
 	"PruneTasks\x12&\n" +
 	"\x0fended_before_ms\x18\x01 \x01(\x03R\rendedBeforeMs\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12!\n" +
 	"\fforget_blobs\x18\x03 \x01(\bR\vforgetBlobs\x12;\n" +
-	"\x05scope\x18\x04 \x01(\x0e2\x1f.cerberus.raftlog.v1.PruneScopeB\x04\xa0\xbb\x18\x04R\x05scope\"%\n" +
+	"\x05scope\x18\x04 \x01(\x0e2\x1f.cerberus.raftlog.v1.PruneScopeB\x04\xa0\xbb\x18\x04R\x05scope\x12\x1f\n" +
+	"\btask_ids\x18\x05 \x03(\fB\x04\xa0\xbb\x18\tR\ataskIds\"%\n" +
 	"\n" +
 	"RemoveTask\x12\x17\n" +
-	"\atask_id\x18\x01 \x01(\fR\x06taskId\")\n" +
+	"\atask_id\x18\x01 \x01(\fR\x06taskId\"V\n" +
 	"\fConfirmTasks\x12\x19\n" +
-	"\btask_ids\x18\x01 \x03(\fR\ataskIds*\xd6\x02\n" +
+	"\btask_ids\x18\x01 \x03(\fR\ataskIds\x12+\n" +
+	"\x0erelease_proofs\x18\x02 \x01(\bB\x04\xa0\xbb\x18\tR\rreleaseProofs*\xd6\x02\n" +
 	"\vFailureCode\x12\x1c\n" +
 	"\x18FAILURE_CODE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12FAILURE_CODE_GUEST\x10\x01\x12\x19\n" +

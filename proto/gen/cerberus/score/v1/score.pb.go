@@ -502,7 +502,10 @@ type Result struct {
 	// that flag, and for an invalid or retryable row.
 	Quote string `protobuf:"bytes,18,opt,name=quote,proto3" json:"quote,omitempty"`
 	// The parts of this answer that the check does not cover; absent if none are known.
-	ClientOnly    *ClientOnly `protobuf:"bytes,19,opt,name=client_only,json=clientOnly,proto3" json:"client_only,omitempty"`
+	ClientOnly *ClientOnly `protobuf:"bytes,19,opt,name=client_only,json=clientOnly,proto3" json:"client_only,omitempty"`
+	// Until when GetProof is sure to have the proof, in RFC 3339. It stays longer while the cluster has
+	// room. Empty without a proof_token, and if the cluster promises no time.
+	ProofUntil    string `protobuf:"bytes,20,opt,name=proof_until,json=proofUntil,proto3" json:"proof_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -668,6 +671,13 @@ func (x *Result) GetClientOnly() *ClientOnly {
 		return x.ClientOnly
 	}
 	return nil
+}
+
+func (x *Result) GetProofUntil() string {
+	if x != nil {
+		return x.ProofUntil
+	}
+	return ""
 }
 
 type GetProofRequest struct {
@@ -1015,7 +1025,7 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x04rows\x18\x02 \x03(\v2\x17.google.protobuf.StructR\x04rows\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\bR\x03why\"D\n" +
 	"\rScoreResponse\x123\n" +
-	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\xc0\x06\n" +
+	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\xe1\x06\n" +
 	"\x06Result\x121\n" +
 	"\x05error\x18\x01 \x01(\v2\x1b.cerberus.score.v1.RowErrorR\x05error\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12=\n" +
@@ -1039,7 +1049,9 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"proofToken\x12\x14\n" +
 	"\x05quote\x18\x12 \x01(\tR\x05quote\x12>\n" +
 	"\vclient_only\x18\x13 \x01(\v2\x1d.cerberus.score.v1.ClientOnlyR\n" +
-	"clientOnly\x1a9\n" +
+	"clientOnly\x12\x1f\n" +
+	"\vproof_until\x18\x14 \x01(\tR\n" +
+	"proofUntil\x1a9\n" +
 	"\vScoresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +
