@@ -120,11 +120,15 @@ func TestKeptVersion(t *testing.T) {
 
 	r.do("backup save ./backup")
 	r.do("brain retire mood@1.0.0")
-	r.do("backup restore ./backup --yes", "keeping 1.0.0")
+	restored := r.do("backup restore ./backup --yes", "kept version mood@1.0.0 is offered again")
+	if regexp.MustCompile("goes back|register|missing").MatchString(restored) {
+		t.Errorf("the restore gives needless advice:\n%s", restored)
+	}
 	score("cheerful")
 
 	// A rollback needs no registration.
 	r.do("brain activate mood@1.0.0 --keep-previous")
+	r.follow(r.do("backup restore ./backup --yes"), "Brain mood goes back.* must activate it", "")
 	r.do("brain list", "1.0.0 +active", "2.0.0 +kept .* none known")
 	r.tells(exitRefused, "brain retire mood@1.0.0", "Activate another version first")
 	r.do("brain activate mood@2.0.0 --keep-previous")

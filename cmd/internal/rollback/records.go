@@ -10,8 +10,6 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-const kindBrain = "brain"
-
 func units(micro uint64) string { return typed.Amount(micro).String() + " units" }
 
 func balances(v *state.View) (list []record) {
@@ -98,30 +96,6 @@ func settings(v *state.View) []record {
 			redo: "Check the nodes' setups with `cerberus doctor`",
 		},
 	}
-}
-
-func brains(v *state.View) (list []record) {
-	for _, b := range v.Brains() {
-		if !b.InUse() || b.Retired {
-			continue
-		}
-		value, activate := "no active version", ""
-		if active, ok := b.Active(); ok {
-			value, activate = "version "+active.Name+" "+active.Module.Short(), " --activate"
-			for _, kept := range b.InService()[1:] {
-				value += ", keeping " + kept.Name + " " + kept.Module.Short()
-				activate = " --activate --keep-previous"
-			}
-		}
-		list = append(list, record{
-			kind: kindBrain, name: b.Name, id: fmt.Sprint(b.ID), value: value,
-			content: b.Versions[len(b.Versions)-1].Module.String(),
-			redo: fmt.Sprintf("Its owner %s must register it again: `cerberus brain register FILE "+
-				"--brain %d%s`", v.Owner(&b), b.ID, activate),
-			remove: fmt.Sprintf("To retire it again: `cerberus brain retire %d`", b.ID),
-		})
-	}
-	return list
 }
 
 func slots(v *state.View) (list []record) {

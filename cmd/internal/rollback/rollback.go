@@ -45,6 +45,8 @@ func (c Change) String() string {
 	switch {
 	case c.Effect == Dropped:
 		text += " is dropped (" + c.From + ")"
+	case c.Effect == Returned && c.Kind == kindKept:
+		text += " is offered again (" + c.To + ")"
 	case c.Effect == Returned:
 		text += " returns (" + c.To + ")"
 	case c.From == c.To:
@@ -90,12 +92,14 @@ func Between(now, backup *state.View) []Change {
 	changes := appendCount([]Change{}, "task", tasks)
 	receipts := now.Receipts().Size
 	changes = appendCount(changes, "receipt", receipts-min(receipts, backup.Receipts().Size))
-	for _, list := range []func(*state.View) []record{
-		balances, limits, roles, nodes, settings, brains, libraries, seals, slots, studies, pools,
-		members,
-	} {
-		changes = append(changes, compare(list(now), list(backup))...)
+	add := func(lists ...func(*state.View) []record) {
+		for _, list := range lists {
+			changes = append(changes, compare(list(now), list(backup))...)
+		}
 	}
+	add(balances, limits, roles, nodes, settings)
+	changes = append(changes, compare(brains(now, backup), brains(backup, now))...)
+	add(libraries, seals, slots, studies, pools, members)
 	return append(changes, erasures(now, backup)...)
 }
 
