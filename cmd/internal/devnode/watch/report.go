@@ -45,6 +45,8 @@ type Report struct {
 	Plans []toolchain.Summary `json:"plans,omitempty"`
 	// Accuracy is empty unless the Brain is written with package calc.
 	Accuracy []planning.Accuracy `json:"accuracy,omitempty"`
+	// Tables say how many rows share a task, if that Brain is public.
+	Tables []planning.Table `json:"tables,omitempty"`
 	// Table is nil unless the directory has rows.
 	Table *toolchain.CheckedTable `json:"table,omitempty"`
 	// Compared counts the requests that the previous version was also checked on.
@@ -143,6 +145,9 @@ func (r *Report) writePlans(t *text) {
 
 	for _, accuracy := range r.Accuracy {
 		t.addf("error", "%s", accuracy)
+	}
+	for _, table := range r.Tables {
+		t.addf("tables", "%s", table)
 	}
 }
 

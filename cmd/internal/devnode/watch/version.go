@@ -63,7 +63,7 @@ func (v *version) build(ctx context.Context, cfg Config) error {
 	v.file = built.ModulePath
 	v.report.Brain = Brain{Name: built.Name, Module: built.Module, Sealed: built.Sealed}
 	v.report.Warnings, v.report.Notes = built.Warnings, built.Notes
-	v.report.Accuracy = built.Accuracy
+	v.report.Accuracy, v.report.Tables = built.Accuracy, built.Tables
 	return nil
 }
 
