@@ -112,12 +112,12 @@ func TestBadModules(t *testing.T) {
 		Brain: 1, ModuleDigest: unknown[:],
 	})
 	want(t, "unknown digest", err, api.UnknownBlob, "module_digest")
-	for _, slot := range []uint32{0, 1025} {
-		_, err := node.Admin.Brains.RegisterModule(t.Context(), &cerberusv1.RegisterModuleRequest{
-			Brain: slot, ModuleDigest: unknown[:],
-		})
-		want(t, "slot out of range", err, api.InvalidArgument, "brain")
-	}
+	_, err = node.Admin.Brains.RegisterModule(t.Context(), &cerberusv1.RegisterModuleRequest{
+		Brain: abi.BrainsMax + 1, ModuleDigest: unknown[:],
+	})
+	want(t, "slot out of range", err, api.InvalidArgument, "brain")
+	want(t, "no manifest", register(t, node.Admin, 0, []byte("not wasm")), api.ModuleRefused,
+		"module_digest")
 	brains, err := node.Admin.Brains.ListBrains(t.Context(), &cerberusv1.ListBrainsRequest{})
 	if err != nil || len(brains.GetBrains()) != 0 {
 		t.Fatalf("refused modules left %v, %v", brains, err)

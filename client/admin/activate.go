@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -67,22 +68,25 @@ func (c *Client) ActivateWithdrawingPrevious(
 }
 
 // CheckUpdate returns the [ErrVersionInUse] with which [Client.Activate] would refuse a module
-// after its registration. It changes nothing.
+// after its registration under a number, which may be 0. It changes nothing.
 func (c *Client) CheckUpdate(ctx context.Context, number abi.BrainID, module []byte) error {
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
 
-	brain, err := c.listedBrain(ctx, number)
+	brains, _, err := c.Slots(ctx)
 	if err != nil {
 		return err
 	}
 
-	if m.IsSealed() || m.Name != brain.GetName() {
+	i := slices.IndexFunc(brains, func(b *cerberusv1.Brain) bool {
+		return b.GetName() == m.Name && (number == 0 || b.GetNumber() == uint32(number))
+	})
+	if m.IsSealed() || i < 0 {
 		return nil // It would replace nothing.
 	}
-	return c.checkReplacement(ctx, brain, abi.SumDigest(module))
+	return c.checkReplacement(ctx, brains[i], abi.SumDigest(module))
 }
 
 // checkReplacement refuses to put another module in place of an active version with recent tasks.

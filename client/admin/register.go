@@ -2,6 +2,7 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,11 +12,15 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/internal/level"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // Register uploads a built module and its model and registers them in a Brain's slot. It
 // needs the author role. The model of a language Brain is the concatenation of its parts.
+//
+// The number 0 stands for that of the Brain with the module's name, or else for the lowest free one
+// that the caller may use. The result has the number.
 func (c *Client) Register(
 	ctx context.Context, number abi.BrainID, module, model []byte,
 ) (*cerberusv1.ModuleVersion, error) {
@@ -51,13 +56,61 @@ func (c *Client) RegisterFrom(
 		return nil, base.WrapRPC("upload module", err)
 	}
 	c.conn.Emit(ctx, base.Event{Phase: "register", Detail: m.Name})
+
+	clusterLevel := int(conn.Status.GetLevel())
+	var version *cerberusv1.ModuleVersion
+	if number == 0 && clusterLevel < level.ChosenNumbers {
+		version, err = c.registerInFreeSlot(ctx, m.Name, digest)
+	} else {
+		version, err = c.registerUploaded(ctx, number, digest)
+	}
+	return version, adviseUpgrade(err, m, clusterLevel)
+}
+
+func (c *Client) registerUploaded(
+	ctx context.Context, number abi.BrainID, module abi.Digest,
+) (*cerberusv1.ModuleVersion, error) {
 	resp, err := c.conn.Brains.RegisterModule(ctx, &cerberusv1.RegisterModuleRequest{
-		Brain: uint32(number), ModuleDigest: digest[:],
+		Brain: uint32(number), ModuleDigest: module[:],
 	})
 	if err != nil {
-		return nil, adviseUpgrade(base.WrapRPC("register module", err), m, int(conn.Status.GetLevel()))
+		err = base.WrapRPC("register module", err)
+		refusal, ok := errors.AsType[*client.RPCError](err)
+		if ok && number == 0 && refusal.Reason == "name_taken" {
+			refusal.Fix = "That Brain belongs to another author, so give yours another name."
+		}
+		return nil, err
 	}
-	return resp.GetVersion(), nil
+
+	version := resp.GetVersion()
+	if version != nil && number != 0 {
+		version.Brain = uint32(number) // Older nodes leave it out.
+	}
+	if !abi.BrainID(min(version.GetBrain(), abi.BrainsMax+1)).Valid() {
+		return nil, fmt.Errorf("%w: the node has not said under which number it registered the module",
+			client.ErrVerification)
+	}
+	return version, nil
+}
+
+// registerInFreeSlot chooses the number for a cluster whose nodes may not leave that to the log. It
+// chooses again for as long as concurrent registrations take the slot first.
+func (c *Client) registerInFreeSlot(
+	ctx context.Context, name string, module abi.Digest,
+) (*cerberusv1.ModuleVersion, error) {
+	refusals := make(map[abi.BrainID]error)
+	for {
+		number, err := c.slotFor(ctx, name)
+		if err := cmp.Or(err, refusals[number]); err != nil {
+			return nil, err
+		}
+
+		version, err := c.registerUploaded(ctx, number, module)
+		if !errors.Is(err, client.ErrRefused) {
+			return version, err
+		}
+		refusals[number] = err
+	}
 }
 
 // adviseUpgrade corrects the advice of a node that is too old to read a valid manifest.

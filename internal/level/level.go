@@ -138,4 +138,6 @@ const (
 	Diagonals = 9
 	// CancelledProofs lets a client cancel the proof that it has stopped waiting for.
 	CancelledProofs = 9
+	// ChosenNumbers lets a client leave the number of a Brain to the log.
+	ChosenNumbers = 9
 )

@@ -27,14 +27,8 @@ func (c *call) registerModule(m *raftlogv1.RegisterModule) *Error {
 	if err := c.holdVersion(&version); err != nil {
 		return err
 	}
-	id, err := c.chooseSlot(m.GetBrain(), m.GetName())
+	id, err := c.permittedSlot(c.signer, m.GetBrain(), m.GetName())
 	if err != nil {
-		return err
-	}
-	if err := c.needSlot(c.signer, id); err != nil {
-		if err.Code == CodeBrainTaken && m.GetBrain() == 0 {
-			return refuse(CodeNameTaken, "name", "slot %d is named %q", id, m.GetName())
-		}
 		return err
 	}
 	brain := Brain{ID: id, Name: m.GetName(), Author: version.Author}
@@ -50,15 +44,31 @@ func (c *call) registerModule(m *raftlogv1.RegisterModule) *Error {
 	return c.addVersion(&brain, version)
 }
 
+// permittedSlot returns the slot of a registration if the author may use it.
+func (s *State) permittedSlot(
+	author abi.Address, number uint32, name string,
+) (abi.BrainID, *Error) {
+	id, err := s.chooseSlot(author, number, name)
+	if err != nil {
+		return 0, err
+	}
+
+	err = s.needSlot(author, id)
+	if err != nil && err.Code == CodeBrainTaken && number == 0 {
+		return 0, refuse(CodeNameTaken, "name", "slot %d is named %q", id, name)
+	}
+	return id, err
+}
+
 // chooseSlot finds the slot of a registration: the requested one, or for 0 the slot with that name,
-// or else the lowest free slot. If slots need licences, the last choice is the signer's lowest
+// or else the lowest free slot. If slots need licences, the last choice is the author's lowest
 // licensed slot without a Brain.
-func (c *call) chooseSlot(number uint32, name string) (abi.BrainID, *Error) {
+func (s *State) chooseSlot(author abi.Address, number uint32, name string) (abi.BrainID, *Error) {
 	if number > abi.BrainsMax {
 		return 0, refuse(CodeBrainLimit, "brain", "slot %d exceeds the last slot, %d", number,
 			abi.BrainsMax)
 	}
-	holder, taken := c.names[name]
+	holder, taken := s.names[name]
 	if number != 0 {
 		if taken && holder != abi.BrainID(number) {
 			return 0, refuse(CodeNameTaken, "name", "slot %d is named %q", holder, name)
@@ -68,11 +78,11 @@ func (c *call) chooseSlot(number uint32, name string) (abi.BrainID, *Error) {
 	if taken {
 		return holder, nil
 	}
-	if c.network.terms.Licences {
-		return c.emptySlot()
+	if s.network.terms.Licences {
+		return s.emptySlot(author)
 	}
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
-		if !c.occupied(id) {
+		if !s.occupied(id) {
 			return id, nil
 		}
 	}

@@ -96,14 +96,14 @@ func (s *State) needSlot(author abi.Address, id abi.BrainID) *Error {
 	return nil
 }
 
-// emptySlot returns the lowest slot that the signer has a licence for and no Brain or seal in.
-func (c *call) emptySlot() (abi.BrainID, *Error) {
+// emptySlot returns the lowest slot that an account has a licence for and no Brain or seal in.
+func (s *State) emptySlot(owner abi.Address) (abi.BrainID, *Error) {
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
-		if l, ok := c.network.licences[id]; ok && l.Owner == c.signer && !c.occupied(id) {
+		if l, ok := s.network.licences[id]; ok && l.Owner == owner && !s.occupied(id) {
 			return id, nil
 		}
 	}
-	return 0, refuse(CodeLicenceNeeded, "brain", "%s has no licence for a free slot", c.signer)
+	return 0, refuse(CodeLicenceNeeded, "brain", "%s has no licence for a free slot", owner)
 }
 
 // ownLicence finds a licence that the signer may transfer or release. A seal's author keeps the

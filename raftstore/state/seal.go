@@ -198,7 +198,7 @@ func (c *call) chooseSealSlot(m *raftlogv1.PublishSeal, old *Seal) (abi.BrainID,
 	case number == 0 && !m.GetAnyBrain():
 		return 0, nil
 	}
-	id, err := c.chooseSlot(number, m.GetName())
+	id, err := c.chooseSlot(c.signer, number, m.GetName())
 	if err != nil {
 		return 0, err
 	}

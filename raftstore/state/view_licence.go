@@ -37,6 +37,14 @@ func (v *View) MayRegister(author abi.Address, id abi.BrainID) error {
 	return nil
 }
 
+// MayRegisterName is [View.MayRegister] for the slot that the log would now choose for a name.
+func (v *View) MayRegisterName(author abi.Address, name string) error {
+	if _, refused := v.s.permittedSlot(author, 0, name); refused != nil {
+		return refused
+	}
+	return nil
+}
+
 // WhyUnpaid returns the [*Error] that a node would get now for a task at the lowest price of any
 // Brain, or nil.
 func (v *View) WhyUnpaid(node abi.Address) error {

@@ -2,7 +2,6 @@ package modules
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -19,12 +18,15 @@ type Installation struct {
 }
 
 // Install registers and activates a module, and accepts it in place of an earlier version. It finds
-// the module as [OpenOrShipped] does, and the slot as [slotFor] does.
+// the module as [OpenOrShipped] does, and leaves the slot to the cluster if it is 0.
 func Install(
 	ctx context.Context, c *client.Client, file, modelFile string, slot int, choice Previous,
 ) (*Installation, error) {
 	if err := choice.Validate(); err != nil {
 		return nil, err
+	}
+	if slot < 0 || slot > abi.BrainsMax {
+		return nil, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
 	}
 
 	module, model, err := OpenOrShipped(file, modelFile)
@@ -38,27 +40,16 @@ func Install(
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
 
-	id, err := slotFor(ctx, c, manifest.Name, slot)
+	if err := CheckUpdate(ctx, c, abi.BrainID(slot), module, choice); err != nil {
+		return nil, err
+	}
+
+	version, err := admin.New(c).RegisterFrom(ctx, abi.BrainID(slot), module, model)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := CheckUpdate(ctx, c, id, module, choice); err != nil {
-		return nil, err
-	}
-
-	version, err := admin.New(c).RegisterFrom(ctx, id, module, model)
-	if errors.Is(err, client.ErrRefused) && slot == 0 {
-		// Another process may have taken the slot meanwhile. The retry must open the model again,
-		// because the upload may have read from it.
-		if next, _ := slotFor(ctx, c, manifest.Name, 0); next > id {
-			return Install(ctx, c, file, modelFile, slot, choice)
-		}
-	}
-	if err != nil {
-		return nil, err
-	}
-
+	id := abi.BrainID(version.GetBrain())
 	digest := abi.SumDigest(module)
 	if _, err := Activate(ctx, c, id, digest, choice); err != nil {
 		return nil, err

@@ -13,13 +13,14 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Register uploads a module and its model as a version of the Brain in a slot. If the slot
-// belongs to another Brain, the refusal names a free one.
+// Register uploads a module and its model as a version of the Brain in a slot, which the
+// cluster chooses if id is 0. If a given slot belongs to another Brain, the refusal names a free
+// one.
 func Register(
 	ctx context.Context, c *client.Client, id abi.BrainID, module []byte, model io.Reader,
 ) (*cerberusv1.ModuleVersion, error) {
 	version, err := admin.New(c).RegisterFrom(ctx, id, module, model)
-	if errors.Is(err, client.ErrRefused) {
+	if id != 0 && errors.Is(err, client.ErrRefused) {
 		return nil, fmt.Errorf("%w%s", err, slotAdvice(ctx, c, id, module))
 	}
 	return version, err

@@ -1,13 +1,11 @@
 package modules
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/client/admin"
 )
 
 // takenSlots returns the slot of the Brain with a name, or 0, and those of all Brains and seals.
@@ -33,55 +31,6 @@ func takenSlots(
 	}
 
 	return own, taken, nil
-}
-
-// SlotOf returns the slot that [slotFor] chooses for a module.
-func SlotOf(ctx context.Context, c *client.Client, module []byte) (abi.BrainID, error) {
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return 0, fmt.Errorf("%w: %w", client.ErrUsage, err)
-	}
-	return slotFor(ctx, c, m.Name, 0)
-}
-
-// slotFor returns the given slot or, for 0, that of the Brain with this name. A new Brain gets a
-// slot that holds neither a Brain nor a seal: one that the caller has a licence for, or else the
-// first that nobody has one for.
-func slotFor(ctx context.Context, c *client.Client, name string, given int) (abi.BrainID, error) {
-	if given < 0 || given > abi.BrainsMax {
-		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
-	}
-	if given > 0 {
-		return abi.BrainID(given), nil
-	}
-
-	own, taken, err := takenSlots(ctx, c, name)
-	if err != nil || own != 0 {
-		return own, err
-	}
-
-	_, licensed, err := admin.New(c).Slots(ctx)
-	if err != nil {
-		return 0, err
-	}
-
-	caller := c.Address()
-	for _, b := range licensed {
-		id := abi.BrainID(b.GetNumber())
-		if !taken[id] && bytes.Equal(b.GetLicence().GetOwner(), caller[:]) {
-			return id, nil
-		}
-		taken[id] = true
-	}
-
-	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
-		if !taken[id] {
-			return id, nil
-		}
-	}
-
-	return 0, fmt.Errorf("%w: all %d slots are taken; release one with `cerberus brain release`",
-		client.ErrRefused, abi.BrainsMax)
 }
 
 // slotAdvice returns a line to append to an error, which names a free slot, if the given one holds

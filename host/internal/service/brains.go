@@ -46,8 +46,10 @@ func (b *Brains) RegisterModule(
 		if err := need(v, caller, state.RoleAuthor); err != nil {
 			return err
 		}
-		if err := v.MayRegister(caller.Address, id); err != nil {
-			return refusal(err)
+		if id != 0 {
+			if err := v.MayRegister(caller.Address, id); err != nil {
+				return refusal(err)
+			}
 		}
 		found, ok := v.Blob(module)
 		if !ok || !found.Kinds.Has(state.BlobModule) {
@@ -56,6 +58,9 @@ func (b *Brains) RegisterModule(
 		}
 		return nil
 	})
+	if err == nil && id == 0 {
+		err = b.needSlotFor(ctx, caller, module)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -72,15 +77,34 @@ func (b *Brains) RegisterModule(
 	}
 	out := &cerberusv1.RegisterModuleResponse{}
 	err = b.read(ctx, func(v *state.View) error {
-		brain, _ := v.Brain(id)
+		brain, _ := v.BrainByName(cmd.GetName())
 		i := slices.IndexFunc(brain.Versions, func(x state.Version) bool { return x.Module == module })
 		if i < 0 {
 			return api.Refuse(api.UnknownModule, "", "the version was retired concurrently")
 		}
-		out.Version = protoVersion(v, id, &brain.Versions[i], true)
+		out.Version = protoVersion(v, brain.ID, &brain.Versions[i], true)
+		out.Version.Brain = uint32(brain.ID)
 		return nil
 	})
 	return out, err
+}
+
+// needSlotFor refuses a module for which the log would find no slot, before it is compiled.
+func (b *Brains) needSlotFor(ctx context.Context, caller api.Caller, module abi.Digest) error {
+	if err := b.needLevel(ctx, level.ChosenNumbers); err != nil {
+		return err
+	}
+
+	// The check of the module explains a missing or invalid manifest.
+	sections, _ := b.sections.of(ctx, module, b.blobs.store.ReadAll)
+	manifest, _ := abi.ParseManifest(sections.manifest)
+	if manifest == nil {
+		return nil
+	}
+
+	return b.read(ctx, func(v *state.View) error {
+		return refusal(v.MayRegisterName(caller.Address, manifest.Name))
+	})
 }
 
 // check checks a module for a cluster of the given level. The module's own level comes first,

@@ -110,17 +110,11 @@ func moduleToRegister(
 	return arg, func() {}, nil
 }
 
-// register registers a module under a number, or finds one if that is 0.
+// register registers a module under a number, which the cluster chooses if it is 0.
 func register(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module []byte, model io.Reader,
 	then activation,
-) (err error) {
-	if id == 0 {
-		if id, err = modules.SlotOf(ctx, conn.Client, module); err != nil {
-			return err
-		}
-	}
-
+) error {
 	if then.activate {
 		if err := modules.CheckUpdate(ctx, conn.Client, id, module, then.previous); err != nil {
 			return err
@@ -132,6 +126,7 @@ func register(
 		return err
 	}
 
+	id = abi.BrainID(v.GetBrain())
 	digest := abi.SumDigest(module)
 	if then.activate {
 		if err := activate(ctx, env, conn, id, digest, then.previous); err != nil {

@@ -170,7 +170,9 @@ type ModuleVersion struct {
 	OpenTasks uint64 `protobuf:"varint,11,opt,name=open_tasks,json=openTasks,proto3" json:"open_tasks,omitempty"`
 	// When the newest task of a kept version was submitted, and in ListBrains that of the active one.
 	// It is 0 if the cluster remembers no such task, and for other versions.
-	LastTaskMs    int64 `protobuf:"varint,12,opt,name=last_task_ms,json=lastTaskMs,proto3" json:"last_task_ms,omitempty"`
+	LastTaskMs int64 `protobuf:"varint,12,opt,name=last_task_ms,json=lastTaskMs,proto3" json:"last_task_ms,omitempty"`
+	// The Brain's number. Only RegisterModule sets it.
+	Brain         uint32 `protobuf:"varint,13,opt,name=brain,proto3" json:"brain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -285,6 +287,13 @@ func (x *ModuleVersion) GetOpenTasks() uint64 {
 func (x *ModuleVersion) GetLastTaskMs() int64 {
 	if x != nil {
 		return x.LastTaskMs
+	}
+	return 0
+}
+
+func (x *ModuleVersion) GetBrain() uint32 {
+	if x != nil {
+		return x.Brain
 	}
 	return 0
 }
@@ -491,9 +500,11 @@ func (x *Licence) GetNoticeEndsMs() int64 {
 }
 
 type RegisterModuleRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brain         uint32                 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
-	ModuleDigest  []byte                 `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From cluster level 9 on, 0 stands for the number of the Brain with the module's name, or else
+	// for the lowest free one that the caller may use.
+	Brain         uint32 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
+	ModuleDigest  []byte `protobuf:"bytes,2,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1324,7 +1335,7 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\vplan_digest\x18\x03 \x01(\fR\n" +
 	"planDigest\x12\x1d\n" +
 	"\n" +
-	"needs_keys\x18\x04 \x01(\bR\tneedsKeys\"\xa7\x03\n" +
+	"needs_keys\x18\x04 \x01(\bR\tneedsKeys\"\xbd\x03\n" +
 	"\rModuleVersion\x12#\n" +
 	"\rmodule_digest\x18\x01 \x01(\fR\fmoduleDigest\x12!\n" +
 	"\fmodule_bytes\x18\x02 \x01(\x03R\vmoduleBytes\x12!\n" +
@@ -1341,7 +1352,8 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\n" +
 	"open_tasks\x18\v \x01(\x04R\topenTasks\x12 \n" +
 	"\flast_task_ms\x18\f \x01(\x03R\n" +
-	"lastTaskMs\"\xb5\x02\n" +
+	"lastTaskMs\x12\x14\n" +
+	"\x05brain\x18\r \x01(\rR\x05brain\"\xb5\x02\n" +
 	"\x05Brain\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x126\n" +
@@ -1360,10 +1372,9 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\x04paid\x18\x03 \x01(\tR\x04paid\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12&\n" +
 	"\x0flocked_until_ms\x18\x05 \x01(\x03R\rlockedUntilMs\x12$\n" +
-	"\x0enotice_ends_ms\x18\x06 \x01(\x03R\fnoticeEndsMs\"g\n" +
-	"\x15RegisterModuleRequest\x12 \n" +
-	"\x05brain\x18\x01 \x01(\rB\n" +
-	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\x12,\n" +
+	"\x0enotice_ends_ms\x18\x06 \x01(\x03R\fnoticeEndsMs\"e\n" +
+	"\x15RegisterModuleRequest\x12\x1e\n" +
+	"\x05brain\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\x80\bR\x05brain\x12,\n" +
 	"\rmodule_digest\x18\x02 \x01(\fB\a\xbaH\x04z\x02h R\fmoduleDigest\"N\n" +
 	"\x16RegisterModuleResponse\x124\n" +
 	"\aversion\x18\x01 \x01(\v2\x1a.cerberus.v1.ModuleVersionR\aversion\"\x8c\x01\n" +
