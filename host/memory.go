@@ -3,6 +3,7 @@ package host
 import (
 	"io/fs"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/internal/memory"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
@@ -21,12 +22,16 @@ func (o Options) sandboxBytes() (compiled, pool int64) {
 		min(runtime.DefaultPoolBytesMax, max(1, o.Config.MemoryBytes/25))
 }
 
-// watchCaches lets the governor evict from the large caches, and reports their sizes.
+// watchCaches lets the governor and the forgetter evict from the large caches, and reports their sizes.
 func (n *Node) watchCaches(
 	reg *registry.Registry, w *worker.Worker, metrics *telemetry.Metrics,
 ) error {
 	n.caches = append(n.caches, reg.Shrink, w.Shrink)
 	n.expiries = append(n.expiries, reg.Expire, w.Expire, n.sandbox.Expire)
+	n.forgetter = &forgetter{
+		raft: n.book.Raft, forgetModule: reg.Forget, forgetPlan: []func(abi.Digest){w.Forget},
+		freed: make(chan struct{}, 1),
+	}
 
 	return metrics.GaugeBy("cerberus_cache_bytes", "Memory that is charged to each cache.", "cache",
 		func() map[string]float64 {
@@ -46,7 +51,7 @@ func (n *Node) openGovernor(metrics *telemetry.Metrics) error {
 		return nil
 	}
 	n.governor = &memory.Governor{
-		Limit: n.opts.Config.MemoryBytes, Log: n.opts.Log,
+		Limit: n.opts.Config.MemoryBytes, Log: n.opts.Log, Freed: n.forgetter.freed,
 		Exempt: func() int64 {
 			seals := n.member.Stats()
 			return n.shelf.Bytes() + n.language.Stats().LoadedBytes +

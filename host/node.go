@@ -111,8 +111,9 @@ type Node struct {
 	// caches each evict some values, and report whether there were any.
 	caches []func() bool
 	// expiries each evict the values that have not been used since their previous call.
-	expiries []func()
-	tail     logTail
+	expiries  []func()
+	forgetter *forgetter
+	tail      logTail
 	// keep stores and records what belongs to a task's proof. Tests have it keep forged ones.
 	keep func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error)
 

@@ -100,6 +100,7 @@ func (n *Node) wireJudge(
 	if err == nil {
 		n.judge = validator.NewJudge(n.book, v, metrics)
 		n.caches = append(n.caches, v.Shrink)
+		n.forgetter.forgetPlan = append(n.forgetter.forgetPlan, v.Forget)
 	}
 	return err
 }
@@ -107,6 +108,6 @@ func (n *Node) wireJudge(
 // listeners are the parts that do something about what the log decides.
 func (n *Node) listeners() []chores.Listener {
 	return []chores.Listener{
-		n.miner, n.measures, n.service.Libraries, n.language, n.member, n.judge, n.relay,
+		n.miner, n.measures, n.service.Libraries, n.language, n.member, n.judge, n.relay, n.forgetter,
 	}
 }

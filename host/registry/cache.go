@@ -182,13 +182,13 @@ func (c *Cache[K, V]) Remove(key K) {
 	}
 }
 
-// RemoveFunc is [Cache.Remove] for all keys for which match returns true. match must not use c.
-func (c *Cache[K, V]) RemoveFunc(match func(K) bool) {
+// RemoveFunc is [Cache.Remove] for all values for which match returns true. match must not use c.
+func (c *Cache[K, V]) RemoveFunc(match func(K, V) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	for key, el := range c.entries {
-		if e := entryOf[K, V](el); e.done && match(key) {
+		if e := entryOf[K, V](el); e.done && match(key, e.value) {
 			c.bytes -= e.bytes
 			c.drop(key)
 		}

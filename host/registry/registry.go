@@ -90,6 +90,13 @@ func (r *Registry) Shrink() bool { return r.cache.Shrink() }
 // bootstrap stay, because they take too long to compile.
 func (r *Registry) Expire() { r.cache.Expire(bootstraps) }
 
+// Forget frees a module's Plans, graph and code. Tasks that are running keep what they use.
+func (r *Registry) Forget(module abi.Digest) {
+	r.cache.RemoveFunc(func(key variantKey, _ *Variant) bool { return key.module == module })
+	r.languages.Remove(module)
+	r.cfg.Sandbox.Forget(module)
+}
+
 // Bytes returns the memory of the cached Plans.
 func (r *Registry) Bytes() int64 { return r.cache.Bytes() }
 

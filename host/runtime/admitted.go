@@ -22,6 +22,8 @@ type admittedFacts struct {
 	Initializes, Restorable bool
 	Globals                 []meter.Global
 	Facts                   admit.Facts
+	// CodeKey names the directory of the compiled code.
+	CodeKey abi.Digest
 }
 
 // admit checks a module file, or reads what an earlier check of it gave; kept tells which.
@@ -42,7 +44,7 @@ func (r *Runtime) admit(file []byte) (m *admit.Module, kept bool, err error) {
 // keep writes what the check of a module gave beside the compiled code, under the same kind of
 // seal: the next process loads both in less time than the check takes. A directory that cannot be
 // used costs time alone.
-func (r *Runtime) keep(m *admit.Module) {
+func (r *Runtime) keep(m *admit.Module, codeKey abi.Digest) {
 	if r.config.CacheDir == "" {
 		return
 	}
@@ -53,8 +55,8 @@ func (r *Runtime) keep(m *admit.Module) {
 		return
 	}
 	defer stage.discard()
-	if stage.putAdmitted(m) == nil {
-		stage.moveTo(place)
+	if stage.putAdmitted(m, codeKey) == nil {
+		r.store(stage, place)
 	}
 }
 
@@ -90,9 +92,10 @@ func (d cacheDir) admitted(file []byte, digest abi.Digest) *admit.Module {
 	}
 }
 
-func (d cacheDir) putAdmitted(m *admit.Module) error {
+func (d cacheDir) putAdmitted(m *admit.Module, codeKey abi.Digest) error {
 	text, err := json.Marshal(admittedFacts{ //nolint:musttag // only this program reads it
 		Initializes: m.Initializes, Restorable: m.Restorable, Globals: m.Globals, Facts: m.Facts,
+		CodeKey: codeKey,
 	})
 	if err != nil {
 		return err

@@ -38,6 +38,8 @@ type entry struct {
 	err     error
 	pins    int
 	used    uint64
+	// forgotten makes the last release drop the program.
+	forgotten bool
 }
 
 func newCompiledCache(
@@ -151,6 +153,7 @@ func (c *compiledCache) release(e *entry) {
 	if c.closed && e.pins == 0 && e.program != nil {
 		_ = c.drop(context.Background(), e.program)
 	}
+	c.evictForgotten(e)
 	for c.bytes > c.bytesMax {
 		oldest := c.oldest()
 		if oldest == nil {
@@ -169,6 +172,24 @@ func (c *compiledCache) expire() {
 		c.evict(e)
 	}
 	c.expired = c.uses
+}
+
+// forget drops a module's program as soon as it is unpinned.
+func (c *compiledCache) forget(digest abi.Digest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if e, ok := c.entries[digest]; ok {
+		e.forgotten = true
+		c.evictForgotten(e)
+	}
+}
+
+// evictForgotten evicts an entry that is forgotten and unpinned. c.mu must be held.
+func (c *compiledCache) evictForgotten(e *entry) {
+	if e.forgotten && e.pins == 0 && e.program != nil && c.entries[e.digest] == e {
+		c.evict(e)
+	}
 }
 
 // evict drops the program of an unpinned entry. c.mu must be held.

@@ -108,10 +108,15 @@ func (d cacheDir) put(n *native) error {
 	return nil
 }
 
+// hasSeal reports whether the seal is a small, regular file.
+func (d cacheDir) hasSeal() bool {
+	info, err := os.Lstat(d.sealPath())
+	return err == nil && info.Mode().IsRegular() && info.Size() <= sealBytesMax
+}
+
 // intact reports whether the directory is sealed and unharmed.
 func (d cacheDir) intact() bool {
-	info, err := os.Lstat(d.sealPath())
-	if err != nil || !info.Mode().IsRegular() || info.Size() > sealBytesMax {
+	if !d.hasSeal() {
 		return false
 	}
 	want, err := os.ReadFile(d.sealPath())

@@ -96,7 +96,7 @@ func (r *Runtime) compileCode(ctx context.Context, m *admit.Module, key abi.Dige
 	if err != nil {
 		return r.compileHere(ctx, m, r.config)
 	}
-	stage.moveTo(place)
+	r.store(stage, place)
 	return c, nil
 }
 
@@ -141,7 +141,7 @@ func (r *Runtime) compileApart(
 	}
 	c.size = int64(len(file.content) + len(m.Code))
 	if place != "" {
-		checked.moveTo(place)
+		r.store(checked, place)
 	}
 	return c, nil
 }

@@ -31,6 +31,8 @@ type Config struct {
 	// CacheDir keeps compiled code; it is made with mode 0700 if it is missing. Empty means
 	// in memory only.
 	CacheDir string
+	// CacheBytesMax bounds the files in CacheDir; 0 means [DefaultCacheBytesMax].
+	CacheBytesMax int64
 	// GasMax is how many units of gas one run may use, _initialize and host calls included, at most
 	// 2^53; 0 means [abi.GasMax] for the run's phase. Other values are for tests, because nodes
 	// with different limits disagree on a module's behaviour.
@@ -124,6 +126,9 @@ func New(_ context.Context, c Config) (*Runtime, error) {
 	if c.CompiledBytesMax == 0 {
 		c.CompiledBytesMax = DefaultCompiledBytesMax
 	}
+	if c.CacheBytesMax == 0 {
+		c.CacheBytesMax = DefaultCacheBytesMax
+	}
 	if c.CompileTimeout == 0 {
 		c.CompileTimeout = DefaultCompileTimeout * slowdown
 	}
@@ -181,8 +186,9 @@ func (r *Runtime) Load(ctx context.Context, file []byte) (*Module, error) {
 		return nil, err
 	}
 	r.cache.release(e)
+	r.markUsed(admitted.Digest, e.program.key)
 	if !kept {
-		r.keep(admitted)
+		r.keep(admitted, e.program.key)
 	}
 	return m, nil
 }

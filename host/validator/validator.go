@@ -103,6 +103,9 @@ func New(cfg Config) (*Validator, error) {
 // Shrink evicts some checked key commitments, and reports whether there were any.
 func (v *Validator) Shrink() bool { return v.commitments.Shrink() }
 
+// Forget frees the data that was derived from a Plan.
+func (v *Validator) Forget(plan abi.Digest) { v.systems.Forget(plan) }
+
 // Subject is the log's record of a task and its proof.
 type Subject struct {
 	Task   [32]byte

@@ -46,6 +46,13 @@ func (c *Systems) Build(plan *fhe.Plan, o Options) (*System, error) {
 	return s, err
 }
 
+// Forget drops the Systems of a Plan.
+func (c *Systems) Forget(plan abi.Digest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.kept = slices.DeleteFunc(c.kept, func(k keptSystem) bool { return k.plan == plan })
+}
+
 // find returns a System that is kept, else nil.
 func (c *Systems) find(plan abi.Digest, o Options) *System {
 	c.mu.Lock()

@@ -35,7 +35,9 @@ type Governor struct {
 	Shrink func() bool
 	// Expire evicts the cached values that have not been used since its previous call.
 	Expire func()
-	Log    *slog.Logger
+	// Freed signals that large values have become garbage, whose memory is then returned at once.
+	Freed <-chan struct{}
+	Log   *slog.Logger
 }
 
 // usage is a measurement of the process, in bytes.
@@ -87,6 +89,8 @@ func (g Governor) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
+		case <-g.Freed:
+			release()
 		case <-tick.C:
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -62,7 +63,7 @@ type Config struct {
 type Worker struct {
 	cfg   Config
 	plans *registry.Cache[abi.Digest, fhe.LoadedPlan]
-	keys  *registry.Cache[keyID, fhe.LoadedKeys]
+	keys  *registry.Cache[keyID, *usedKeys]
 	// proofs has the size of proofs of a Plan.
 	proofs *registry.Cache[abi.Digest, int64]
 	// systems are those of the Plans that were proved last.
@@ -76,18 +77,24 @@ type keyID struct {
 	params string
 }
 
+// usedKeys is a loaded key set, with the digest of the last Plan that used it.
+type usedKeys struct {
+	keys     fhe.LoadedKeys
+	lastPlan atomic.Value
+}
+
 // New returns a Worker with empty caches.
 func New(cfg Config) *Worker {
 	// Plans and keys for bootstrapping take too long to load for every task.
 	deepPlan := func(_ abi.Digest, p fhe.LoadedPlan) bool { return p.Plan().Params.Bootstraps() }
-	deepKeys := func(id keyID, _ fhe.LoadedKeys) bool {
+	deepKeys := func(id keyID, _ *usedKeys) bool {
 		p, err := fhe.ParamsByName(id.params)
 		return err == nil && p.Bootstraps()
 	}
 	return &Worker{
 		cfg:    cfg,
 		plans:  registry.NewCache[abi.Digest, fhe.LoadedPlan](cfg.PlanBytesMax).KeepNewest(deepPlan),
-		keys:   registry.NewCache[keyID, fhe.LoadedKeys](cfg.KeyBytesMax).KeepNewest(deepKeys),
+		keys:   registry.NewCache[keyID, *usedKeys](cfg.KeyBytesMax).KeepNewest(deepKeys),
 		proofs: registry.NewCache[abi.Digest, int64](roomPlans),
 	}
 }
@@ -102,6 +109,14 @@ func (w *Worker) Shrink() bool {
 func (w *Worker) Expire() {
 	w.plans.Expire(nil)
 	w.keys.Expire(nil)
+}
+
+// Forget frees a loaded Plan, the data for its proofs, and the key sets that it was the last to
+// use. Tasks that are running keep what they use.
+func (w *Worker) Forget(plan abi.Digest) {
+	w.plans.Remove(plan)
+	w.systems.Forget(plan)
+	w.keys.RemoveFunc(func(_ keyID, k *usedKeys) bool { return k.lastPlan.Load() == plan })
 }
 
 // Bytes returns the memory of the cached Plans and that of the cached keys.
@@ -286,7 +301,7 @@ func (w *Worker) loadKeys(
 	if digest.IsZero() {
 		return nil, badInput("key_set", fmt.Errorf("%w: the Plan needs %v", fhe.ErrMissingKey, need))
 	}
-	keys, err := w.cachedKeys(ctx, v.Compiled.Plan.Params, digest)
+	keys, err := w.cachedKeys(ctx, v, digest)
 	if err != nil {
 		return nil, err
 	}
@@ -297,15 +312,27 @@ func (w *Worker) loadKeys(
 }
 
 func (w *Worker) cachedKeys(
-	ctx context.Context, params *fhe.Params, digest abi.Digest,
+	ctx context.Context, v *registry.Variant, digest abi.Digest,
 ) (fhe.LoadedKeys, error) {
+	params := v.Compiled.Plan.Params
 	load := func(ctx context.Context) (fhe.LoadedKeys, int64, error) {
 		return w.readKeys(ctx, params, digest)
 	}
 	if w.cfg.KeyCache != nil {
 		return w.cfg.KeyCache(ctx, digest, load)
 	}
-	return w.keys.Get(ctx, keyID{digest, params.Name()}, load)
+
+	used, err := w.keys.Get(ctx, keyID{digest, params.Name()},
+		func(ctx context.Context) (*usedKeys, int64, error) {
+			keys, bytes, err := load(ctx)
+			return &usedKeys{keys: keys}, bytes, err
+		})
+	if err != nil {
+		return nil, err
+	}
+
+	used.lastPlan.Store(v.PlanDigest)
+	return used.keys, nil
 }
 
 func (w *Worker) readKeys(

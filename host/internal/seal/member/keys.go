@@ -67,5 +67,5 @@ func (m *Member) ProgramBytes() int64 { return m.runner.programs.Bytes() }
 // forgetKeys evicts the key set with a digest. Clients revoke a renewed key after a few thousand
 // scores, so a long table would otherwise fill the cache with keys that are never used again.
 func (r *runner) forgetKeys(digest abi.Digest) {
-	r.keys.RemoveFunc(func(id keyID) bool { return id.digest == digest })
+	r.keys.RemoveFunc(func(id keyID, _ fhe.LoadedKeys) bool { return id.digest == digest })
 }
