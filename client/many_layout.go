@@ -16,6 +16,8 @@ const (
 	// sharePrecisely is the default for a free Brain. It keeps the Brain's limit of the error, or else
 	// at most doubles the error of a row that is asked alone.
 	sharePrecisely
+	// shareEvenly is [Stream.Precise]: the same, but a row's error does not tell how many there are.
+	shareEvenly
 	// shareFully is [RowOptions.Together]. Only the Brain's limit and its key bound the rows.
 	shareFully
 )
@@ -29,6 +31,8 @@ func (b *Brain) sharingOf(table *Stream) sharing {
 	switch {
 	case b.sealed != nil || b.language != nil && !table.Together:
 		return shareNever
+	case table.Together && table.Precise:
+		return shareEvenly
 	case table.Together:
 		return shareFully
 	case table.Alone || table.Count == 1 || b.price != "" || table.Session != nil || b.shareable:
@@ -40,7 +44,7 @@ func (b *Brain) sharingOf(table *Stream) sharing {
 
 // copies returns [taskOptions.copies] for a new task with some rows.
 func (how sharing) copies(layout stated.Layout, rows int) int {
-	if how == sharePrecisely && rows == 1 {
+	if (how == sharePrecisely || how == shareEvenly) && rows == 1 {
 		return 0 // The Plan for many questions would save no task, and can be less precise.
 	}
 	return layout.Packed(rows)
@@ -53,9 +57,28 @@ func (b *Brain) layoutFor(ctx context.Context, args abi.Args, how sharing) (stat
 		return b.tableLayout(ctx, args)
 	case sharePrecisely:
 		return b.preciseLayout(ctx, args)
+	case shareEvenly:
+		layout, err := b.preciseLayout(ctx, args)
+		layout.Spreads = false
+		return layout, err
 	default:
 		return stated.Layout{Places: 1, Copies: 1, RowsMax: 1}, nil
 	}
+}
+
+// StreamPlaces is [Brain.Places] for the tasks of a stream, whose rows it does not read.
+func (b *Brain) StreamPlaces(ctx context.Context, table Stream, request []byte) (_ int, err error) {
+	defer b.client.conn.Closing(ctx, &err)
+	_, args, err := b.parse(request)
+	if err != nil {
+		return 0, err
+	}
+
+	layout, err := b.layoutFor(ctx, args, b.sharingOf(&table))
+	if err != nil {
+		return 0, err
+	}
+	return layout.Rows(), nil
 }
 
 // tableLayout returns the layout of [shareFully].

@@ -50,6 +50,10 @@ type Stream struct {
 	First, Count int
 	// Together and Alone are as in [RowOptions]. With a Session, rows share tasks only by Together.
 	Together, Alone bool
+	// Precise, with Together, gives a public Brain's tasks only as many rows as a free table has by
+	// default. The stated error of a shared task then does not depend on the number of its rows, so
+	// they may come from different callers.
+	Precise bool
 	// Journal, if not empty, is a name of letters and digits under which the client's store records
 	// each task or block, from before its payment until OnAnswers has returned for its rows. If a
 	// stream with the same Journal continues at the first row that OnAnswers did not accept, it

@@ -250,5 +250,7 @@ func streamOf(together bool, calls ...*waiter) client.Stream {
 	for _, w := range calls {
 		table.List = append(table.List, w.rows...)
 	}
-	return client.Stream{Rows: table.All(0), Count: len(table.List), Together: together}
+	return client.Stream{
+		Rows: table.All(0), Count: len(table.List), Together: together, Precise: calls[0].precise,
+	}
 }

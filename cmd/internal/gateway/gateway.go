@@ -33,6 +33,9 @@ type Options struct {
 	// Failover sends calls of [Gateway.AskShared] with up to [client.FailoverRowsMax] rows with
 	// [client.Stream.Failover]. They may then be paid for twice.
 	Failover bool
+	// Together lets [Gateway.AskShared] fill the tasks of a free Brain that states no limit of its
+	// error, although that can more than double the error. A priced Brain's are always filled.
+	Together bool
 	// OnStoreError is the argument of [client.Client.KeepAvailable]: see [Gateway.Prepare].
 	OnStoreError func(error)
 }

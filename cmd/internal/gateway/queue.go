@@ -65,8 +65,8 @@ type waiter struct {
 	most int
 	// alone keeps the rows of other calls out of its batch. It is the same for all calls of a lane.
 	alone bool
-	// failover is [client.Stream.Failover]. It is the same for all calls of a lane.
-	failover bool
+	// failover and precise are those of [client.Stream], and the same for all calls of a lane.
+	failover, precise bool
 	// paying draws on the reservation, which the queue releases.
 	paying      *client.Brain
 	reservation *reservation

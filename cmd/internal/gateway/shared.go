@@ -62,7 +62,9 @@ func (g *Gateway) chooseBatching(b *client.Brain, w *waiter) {
 	w.failover = g.FailsOver(b, len(w.rows))
 
 	// A seal counts even a free row, and a proof that comes later is not waited for.
-	w.revocable = !b.Sealed() && b.Price() == "" && g.options.Open.Attest != client.AttestLater
+	isFree := !b.Sealed() && b.Price() == ""
+	w.revocable = isFree && g.options.Open.Attest != client.AttestLater
+	w.precise = isFree && !g.options.Together
 
 	w.most = BatchRowsMax
 	if w.failover {
@@ -93,7 +95,7 @@ func (g *Gateway) enqueue(
 
 	tasks, err := b.StreamTasks(ctx, streamOf(len(rows) > 1, w))
 	if err == nil && !b.Sealed() {
-		w.most, err = b.Places(ctx, rows[0].Request)
+		w.most, err = b.StreamPlaces(ctx, streamOf(true, w), rows[0].Request)
 	}
 	if err == nil {
 		w.paying, w.reservation, err = g.reserve(ctx, priced(b), tasks, nil)

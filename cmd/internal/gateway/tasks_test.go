@@ -11,9 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/stated/statedtest"
 )
 
 // textsOf returns rows for the Brain "squares", whose texts have a length.
@@ -68,7 +70,7 @@ func (r *rig) holdFirstTask() (arrived <-chan struct{}, release func()) {
 func TestWaitingRowsShareTheNextTask(t *testing.T) {
 	r := newRig(t)
 	r.setPrice(1, "0")
-	g := r.gateway(gateway.Options{})
+	g := r.gateway(gateway.Options{Together: true})
 	arrived, release := r.holdFirstTask()
 
 	// The Brain refuses a text of five letters.
@@ -99,7 +101,7 @@ func TestWaitingRowsShareTheNextTask(t *testing.T) {
 func TestLargeCallPassesTheQueueOfAPublicBrain(t *testing.T) {
 	r := newRig(t)
 	r.setPrice(1, "0")
-	g := r.gateway(gateway.Options{})
+	g := r.gateway(gateway.Options{Together: true})
 	arrived, release := r.holdFirstTask()
 
 	var calls sync.WaitGroup
@@ -118,4 +120,31 @@ func TestLargeCallPassesTheQueueOfAPublicBrain(t *testing.T) {
 	calls.Go(func() { ask(1) })
 	<-arrived
 	ask(client.FailoverRowsMax + 1)
+}
+
+func TestSharedTaskAtMostDoublesTheError(t *testing.T) {
+	// All of the stated error is that of encryption.
+	m := statedtest.Manifest("fine", abi.ErrorsBounded)
+	m.Outputs[0].ErrorPPM = 0
+
+	r := newRig(t)
+	r.install(2, statedtest.Module(t, m, 0), nil)
+
+	errorOf := func(g *gateway.Gateway, count int) float64 {
+		rows := slices.Repeat([]client.Row{{Request: []byte(`{"share": 0.5}`)}}, count)
+		answers, err := g.AskShared(t.Context(), "fine", rows, gateway.Caller{})
+		r.check(err)
+		return answers[0].Result.Precision.Scores
+	}
+
+	open := client.OpenOptions{Attest: client.AttestNone}
+	g := r.gateway(gateway.Options{Open: open})
+	alone, few, many := errorOf(g, 1), errorOf(g, 2), errorOf(g, 15)
+	if many > 2*alone || few != many {
+		t.Errorf("1, 2 and 15 rows state the errors %v, %v and %v", alone, few, many)
+	}
+
+	if full := errorOf(r.gateway(gateway.Options{Open: open, Together: true}), 15); full <= 2*alone {
+		t.Errorf("a full task states %v, and a single row %v", full, alone)
+	}
 }

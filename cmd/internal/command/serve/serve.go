@@ -50,6 +50,7 @@ type scoreFlags struct {
 	listen, monitor, cert, key string
 	apiKeys, record            string
 	noFailover, confidential   bool
+	together                   bool
 	budgetPeriod               time.Duration
 	replies                    repliesFlags
 	config                     score.Config
@@ -101,6 +102,8 @@ func New(env *cli.Env) *cobra.Command {
 	f.Open.Ephemeral = true
 	flags.BoolVar(&f.Open.Shareable, "proofs", false,
 		"let callers fetch a public Brain's proofs")
+	flags.BoolVar(&f.together, "together", false,
+		"fill a free Brain's tasks, even if that more than doubles the error")
 	flags.StringVar(&f.record, "record", "",
 		"keep each row and its signed answer in this `directory`, for audits")
 	flags.Var(cli.AuthorFlag{Address: &f.Open.Author}, "author",
@@ -277,6 +280,7 @@ func (f *scoreFlags) gatewayOptions(env *cli.Env) (gateway.Options, error) {
 	o.Budget = cmp.Or(o.Budget, f.Budget)
 	o.BudgetPeriod = f.budgetPeriod
 	o.Failover = !f.noFailover
+	o.Together = f.together
 	o.OnStoreError = func(err error) {
 		f.config.Log.Warn("a file of --home is kept in memory, and will be lost at exit", "error", err)
 	}
