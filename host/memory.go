@@ -22,7 +22,7 @@ func (o Options) sandboxBytes() (compiled, pool int64) {
 		min(runtime.DefaultPoolBytesMax, max(1, o.Config.MemoryBytes/25))
 }
 
-// watchCaches lets the governor and the forgetter evict from the large caches, and reports their sizes.
+// watchCaches lets the governor and the forgetter clear the large caches, and reports their sizes.
 func (n *Node) watchCaches(
 	reg *registry.Registry, w *worker.Worker, metrics *telemetry.Metrics,
 ) error {
