@@ -45,9 +45,9 @@ type Result struct {
 	PublicArguments map[string]string `json:"public_arguments"`
 	Bytes           Bytes             `json:"bytes"`
 	Timings         Timings           `json:"timings_ms"`
-	// ProofUntil is the time until which the cluster keeps the proof for [Client.Export], even if it is
-	// short of space. With enough room it keeps it for its usual retention. It is zero unless the proof
-	// was verified and the cluster promises a time.
+	// ProofUntil is the time until which the cluster keeps the proof for [Client.Export], even if it
+	// is short of space. With enough room it keeps it for its usual retention. It is zero unless the
+	// proof was verified and the cluster promises a time.
 	ProofUntil time.Time `json:"proof_until,omitzero"`
 	// Version is the author's name for the module, from its manifest.
 	Version string `json:"version,omitempty"`

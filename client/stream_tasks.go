@@ -228,7 +228,7 @@ func (p *publicStream) confirm(ctx context.Context, index, rows int, task []byte
 	var batch [][]byte
 	p.mu.Lock()
 	p.unconfirmed[index], p.rowsMax = task, max(p.rowsMax, rows)
-	if len(p.unconfirmed)%confirmBatch == 0 {
+	if rows > 1 || len(p.unconfirmed)%confirmBatch == 0 { // Single rows have a long backlog.
 		backlog := outputBacklog + 2*journaledSegmentRows + (tasksAtOnce+decodeBacklog+1)*p.rowsMax
 		for first, id := range p.unconfirmed {
 			if first < index-backlog && len(batch) < confirmBatch {

@@ -221,7 +221,7 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 	case ctx.Err() != nil:
 		return // the node stops; it proves after its next start
 	case errors.Is(limited.Err(), context.Canceled):
-		a.metrics.Proof(telemetry.ProofCancelled)
+		a.discard(ctx, m)
 		return // the log has ended its lease
 	case m.failure != nil && limited.Err() != nil:
 		a.metrics.Proof(telemetry.ProofLate)
@@ -247,7 +247,7 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 		err = a.giveUp(record, t, m.failure)
 	}
 	if errors.Is(err, &state.Error{Code: state.CodeAttestationEnded}) {
-		a.metrics.Proof(telemetry.ProofCancelled)
+		a.discard(ctx, m)
 		return
 	}
 	if err != nil {
@@ -256,6 +256,18 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 		a.Log.WarnContext(ctx, "recording the outcome of a proof failed", "task", t.ID, "error", err)
 		a.rests.Begin(proofRest(t))
 	}
+}
+
+// discard counts a cancelled proof, and forgets its bundle. No task refers to that, so pruning
+// would not find it.
+func (a *attester) discard(ctx context.Context, m made) {
+	a.metrics.Proof(telemetry.ProofCancelled)
+	if m.digest.IsZero() {
+		return
+	}
+
+	// After a refusal, which a node that does not vote always gets, the bundle expires in time.
+	_, _ = logbook.ProposeOwn(ctx, a.Book, &raftlogv1.ForgetBlob{Digest: m.digest[:]})
 }
 
 // proofRest names one lease's proof of a task among what rests.

@@ -60,6 +60,33 @@ func TestCollect(t *testing.T) {
 	})
 }
 
+// TestCollectEarly: a node that is short of room does not keep for an hour what the log forgot
+// while it was down.
+func TestCollectEarly(t *testing.T) {
+	inWorld(t, 1, five()[:1], func(t *testing.T, w *world) {
+		m, pruned, kept := w.nodes[0], content(1, 100), content(2, 100)
+		for _, data := range [][]byte{pruned, kept} {
+			if _, err := m.publish(data); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		w.forget(abi.SumDigest(pruned))
+		m.restart()
+		m.collect(t)
+
+		for _, stays := range []bool{true, false} {
+			pass(4 * time.Minute)
+			if err := m.store.CollectEarly(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if m.has(pruned) != stays || !m.has(kept) {
+				t.Errorf("the pruned blob is here: %v, the other: %v", m.has(pruned), m.has(kept))
+			}
+		}
+	})
+}
+
 // TestCollectWaitsForLogTime has the log stand still: nothing is known to be too late then.
 func TestCollectWaitsForLogTime(t *testing.T) {
 	inWorld(t, 1, five()[:1], func(t *testing.T, w *world) {

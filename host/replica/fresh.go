@@ -74,14 +74,23 @@ func (f *fresh) expired(d abi.Digest, now instant, grace time.Duration) bool {
 
 // prune forgets the promises that are over.
 func (f *fresh) prune(now instant, grace time.Duration) {
+	f.lapse(now, grace, func(abi.Digest) bool { return true })
+}
+
+// lapse is like prune for the blobs that match, and returns those whose promises it has ended.
+func (f *fresh) lapse(
+	now instant, grace time.Duration, match func(abi.Digest) bool,
+) (ended []abi.Digest) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for d, p := range f.list {
-		if p.expired(now, grace) {
+		if p.expired(now, grace) && match(d) {
 			close(p.over)
 			delete(f.list, d)
+			ended = append(ended, d)
 		}
 	}
+	return ended
 }
 
 // expired reports whether both clocks went on for the whole grace.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -194,4 +195,45 @@ func TestOnlyAnOwedProofExceedsTheQuota(t *testing.T) {
 	x.refused("blob by=N0 owner=Dora name=b kind=bundle size=100 holders=N0", CodeBlobQuota)
 	x.refused("blob by=M1 owner=Dora name=b kind=ciphertext size=100 holders=M1", CodeBlobQuota)
 	x.must("blob by=M1 owner=Dora name=b kind=bundle size=100 holders=M1")
+}
+
+// TestPromisedPaidProofStaysReadable: its node owns it, and its client may read it however many
+// tasks have come since.
+func TestPromisedPaidProofStaysReadable(t *testing.T) {
+	x := newBounded(t, true, "")
+	x.settled("paid", "")
+
+	x.quick = true
+	x.must("price by=Bob brain=1 price=0")
+	for i := range 1001 {
+		task := fmt.Sprint("t", i)
+		x.must(fmt.Sprintf("submit by=Dora task=%s module=m1 input=in-paid", task))
+		x.must("lease by=M1 task=" + task)
+		x.must("finish by=M1 task=" + task + " outputs=label:out-paid")
+	}
+
+	proof, _ := x.s.View().Blob(abi.Digest(x.digest("proof-paid")))
+	if !x.s.View().MadeFor(x.who("Dora"), &proof) || x.s.View().MadeFor(x.who("Bob"), &proof) {
+		t.Error("the proof is not for its client alone")
+	}
+}
+
+func TestGoldenReleasedProofs(t *testing.T) {
+	x := newBounded(t, false, "")
+	x.settled("kept", "")
+	x.settled("released", "")
+	x.must("confirm by=Dora tasks=kept")
+	x.must("confirm by=Dora tasks=released release=yes")
+
+	sample := readGoldenSnapshot(t, "testdata/formats/v12/released.bin", encodeAs(t, x.s, 12))
+	s, err := Decode(bytes.NewReader(sample))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for task, want := range map[string]bool{"kept": false, "released": true} {
+		if got := s.tasks[abi.TaskID(x.digest(task))]; got.ProofReleased != want {
+			t.Errorf("the proof of %q is released: %v", task, !want)
+		}
+	}
 }

@@ -1,6 +1,10 @@
 package state
 
-import "github.com/cerberus-host/cerberus/abi"
+import (
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
 
 // Blob returns a committed blob. One that was revoked is not there.
 func (v *View) Blob(d abi.Digest) (Blob, bool) {
@@ -74,3 +78,28 @@ func (v *View) scan(
 
 // BlobBytesLeft returns how many bytes of blobs an owner may still commit.
 func (v *View) BlobBytesLeft(owner abi.Address) uint64 { return v.s.blobBytesLeft(owner) }
+
+// MadeFor reports whether a blob is an output of a client's task, or belongs to the proof of a
+// priced one. Such a proof is its node's, and two clients that share inputs and keys get the same
+// outputs, which the first of them owns.
+func (v *View) MadeFor(client abi.Address, b *Blob) bool {
+	if !b.Kinds.Has(BlobCiphertext) && !b.Kinds.Has(BlobBundle) {
+		return false
+	}
+
+	isOutput := func(o NamedBlob) bool { return o.Digest == b.Digest }
+	for _, r := range slices.Backward(v.s.order) {
+		t := v.s.tasks[r.id]
+		if t.Client != client || t.State != TaskDone {
+			continue
+		}
+
+		a := &t.Attestation
+		ofProof := b.Kinds == 1<<BlobBundle && b.Owner == a.Lease.Node ||
+			a.OfProof() && b.Digest == a.Bundle
+		if t.Charge.Price > 0 && ofProof || slices.ContainsFunc(t.Outputs, isOutput) {
+			return true
+		}
+	}
+	return false
+}

@@ -46,7 +46,7 @@ func (c *Chores) KeepRoom(ctx context.Context) {
 	logbook.Repeat(ctx, nil, func(ctx context.Context) bool {
 		own := c.RoomWanted()
 		if own > 0 {
-			c.Store.DropIdle(abi.Address{}, uploadIdleMax)
+			c.dropLeftovers(ctx)
 		}
 		if !c.Leading() {
 			return false
@@ -64,6 +64,16 @@ func (c *Chores) KeepRoom(ctx context.Context) {
 		})
 		return false
 	})
+}
+
+// dropLeftovers deletes the files on this node of which the log knows nothing.
+func (c *Chores) dropLeftovers(ctx context.Context) {
+	c.Store.DropIdle(abi.Address{}, uploadIdleMax)
+
+	err := c.Replicas.CollectEarly(ctx)
+	if err != nil && ctx.Err() == nil {
+		c.Log.WarnContext(ctx, "blob garbage collection failed", "error", err)
+	}
 }
 
 // MakeRoom frees bytes for an owner on this node now, for work that would be refused otherwise. A

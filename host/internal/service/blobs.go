@@ -368,32 +368,12 @@ func readable(v *state.View, caller api.Caller, d abi.Digest) (state.Blob, error
 		return found, nil
 	case caller.Anonymous():
 		return state.Blob{}, api.Refuse(api.Unauthenticated, "", "blob %s is not public", d)
-	case found.Owner == caller.Address, made(v, caller.Address, &found):
+	case found.Owner == caller.Address, v.MadeFor(caller.Address, &found):
 		return found, nil
 	}
 	return state.Blob{}, api.Refuse(api.PermissionDenied, "digest",
 		"blob %s belongs to another account", d)
 }
 
-// made reports whether a task of the client has the blob among its outputs: two clients that share
-// inputs and keys get the same bytes, and the first of them owns them. What belongs to the proof of
-// a task with a price is its node's.
-func made(v *state.View, client abi.Address, b *state.Blob) bool {
-	const bundle state.BlobKinds = 1 << state.BlobBundle
-	filter := state.TaskFilter{Client: client, State: state.TaskDone}
-	for _, t := range v.Tasks(filter, ownTasksSearched) {
-		if t.Charge.Price > 0 && (b.Kinds == bundle && b.Owner == t.Attestation.Lease.Node ||
-			t.Attestation.OfProof() && b.Digest == t.Attestation.Bundle) {
-			return true
-		}
-		for _, o := range t.Outputs {
-			if o.Digest == b.Digest {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// ownTasksSearched bounds the search for a task that made a blob.
+// ownTasksSearched bounds the search for the tasks that named a blob.
 const ownTasksSearched = 1000

@@ -132,7 +132,7 @@ func (s *Server) GetProof(
 
 // proofError gives an error of [client.Client.ExportBundle] its status.
 func proofError(err error) error {
-	// A node denies the bundle of a task with a price once the task is no longer a recent one.
+	// The bundle of a priced task is its node's. Older nodes deny it after 1,000 newer tasks.
 	gone := []string{"unknown_blob", "blob_revoked", "permission_denied"}
 	refusal, ok := errors.AsType[*client.RPCError](err)
 	if ok && slices.Contains(gone, refusal.Reason) {

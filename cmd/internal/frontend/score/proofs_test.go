@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
@@ -79,6 +80,10 @@ func TestProofs(t *testing.T) {
 	r := newProofRig(t, node, store, true)
 	result := r.scoreAs(alice, 1.3, keyHeader, "first")
 	token := result.GetProofToken()
+
+	if _, err := time.Parse(time.RFC3339, result.GetProofUntil()); err != nil {
+		t.Errorf("the result does not say how long its proof stays: %v", err)
+	}
 
 	t.Run("a stranger verifies it, from another replica", func(t *testing.T) {
 		resp := new(scorev1.GetProofResponse)
