@@ -253,6 +253,21 @@ func TestContinuedTableKeepsItsTasks(t *testing.T) {
 	}
 }
 
+// A journal holds back only the last tasks of a free table, so the cluster can prune the others.
+func TestJournaledTableConfirmsItsTasks(t *testing.T) {
+	t.Parallel()
+	node, _ := spiedNode(t, lengths(t))
+	u := newUser(t, node.URL)
+
+	table := streamOf(texts(slices.Repeat([]int{1}, 16)...))
+	table.Alone, table.Journal = true, "job"
+	answersOf(t, openUnchecked(t, u, "lengths"), table)
+
+	if u.wire.calls[cerberusv1connect.TaskServiceConfirmTasksProcedure] == 0 {
+		t.Error("no task was confirmed")
+	}
+}
+
 // checkContinued checks that all but the last row of a table are answered by an earlier task.
 func checkContinued(t *testing.T, name string, b *client.Brain, table client.Stream, task string) {
 	t.Helper()

@@ -225,19 +225,25 @@ func (p *publicStream) confirm(ctx context.Context, index, rows int, task []byte
 	if task == nil {
 		return
 	}
-	var batch [][]byte
+
 	p.mu.Lock()
 	p.unconfirmed[index], p.rowsMax = task, max(p.rowsMax, rows)
-	if rows > 1 || len(p.unconfirmed)%confirmBatch == 0 { // Single rows have a long backlog.
-		backlog := outputBacklog + 2*journaledSegmentRows + (tasksAtOnce+decodeBacklog+1)*p.rowsMax
-		for first, id := range p.unconfirmed {
-			if first < index-backlog && len(batch) < confirmBatch {
-				batch = append(batch, id)
-				delete(p.unconfirmed, first)
-			}
+
+	// A free task need not wait for a slow caller: a later run can repeat it.
+	backlog := (tasksAtOnce + decodeBacklog + 1) * p.rowsMax
+	if p.brain.price != "" {
+		backlog += outputBacklog + 2*journaledSegmentRows
+	}
+
+	var batch [][]byte
+	for first, id := range p.unconfirmed {
+		if first < index-backlog {
+			batch = append(batch, id)
+			delete(p.unconfirmed, first)
 		}
 	}
 	p.mu.Unlock()
+
 	p.brain.client.confirm(ctx, batch...)
 }
 
