@@ -39,6 +39,8 @@ type derived struct {
 	fits bool
 	// grids caches [Brain.grids].
 	grids atomic.Pointer[stated.Grids]
+	// twin caches the converted matrices of a Plan for many questions.
+	twin atomic.Pointer[fhe.Twin]
 }
 
 // planKey identifies one of a Brain's Plans.

@@ -137,7 +137,7 @@ func (b *Brain) check(ctx context.Context, enc *encoded) error {
 // inputs take the same time.
 func (b *Brain) twin(ctx context.Context, enc *encoded) (map[string][]float64, error) {
 	outputs := b.manifest.OutputsFor(enc.args)
-	results, refused := fhe.EvalWithin(enc.program, b.model, enc.inputs, outputs, enc.factorMax)
+	results, refused := b.evaluate(enc.derived, enc.inputs, outputs)
 	if bits := b.manifest.LossBits; bits > 0 && results != nil {
 		compiled, err := b.constants(ctx, enc.args, enc.derived)
 		if err != nil {
@@ -157,6 +157,23 @@ func (b *Brain) twin(ctx context.Context, enc *encoded) (map[string][]float64, e
 		return nil, fmt.Errorf("%w: plaintext evaluation: %w", ErrRefused, refused)
 	}
 	return results, nil
+}
+
+// evaluate is [fhe.EvalWithin] for a Plan. Converting a matrix takes longer than its product with a
+// vector, so the rows of tables share that work.
+func (b *Brain) evaluate(d *derived, inputs scores, outputs []abi.Output) (_ scores, err error) {
+	if !d.key.many {
+		return fhe.EvalWithin(d.program, b.model, inputs, outputs, d.factorMax)
+	}
+
+	twin := d.twin.Load()
+	if twin == nil {
+		if twin, err = fhe.NewTwin(d.program, b.model); err != nil {
+			return nil, err
+		}
+		d.twin.Store(twin)
+	}
+	return twin.EvalWithin(inputs, outputs, d.factorMax)
 }
 
 // decode runs the module's decode in the sandbox, unless the request was already refused. It takes

@@ -39,7 +39,7 @@
 //
 // Runs are isolated from each other. A module without _initialize gets a new instance for every
 // run. For a module with it, as languages with their own runtime produce, the sandbox takes a
-// snapshot of memory and globals after _initialize, makes instances from that, and restores it after
+// snapshot of memory and globals after _initialize, makes instances from it, and restores it after
 // each run. It does so before the run returns, so pooled instances hold no user data. On Linux it
 // rewrites only the pages that were written, and elsewhere all. A memory that has grown is cleared
 // and gets its old size again. The snapshot cannot depend on the caller, since _initialize sees

@@ -179,8 +179,10 @@ func (v *mapping) readPagemap(pages int) ([]uint64, error) {
 
 	//nolint:gosec // The kernel writes numbers in the machine's own byte order.
 	buffer := unsafe.Slice((*byte)(unsafe.Pointer(&v.entries[0])), pages*entryBytes)
-	first := uintptr(unsafe.Pointer(&v.bytes[0])) / uintptr(len(v.image.zeros)) //nolint:gosec // Ditto.
-	_, err := v.image.pagemap.ReadAt(buffer, int64(first)*entryBytes)
+	address := uintptr(unsafe.Pointer(&v.bytes[0])) //nolint:gosec // It only selects the entries.
+
+	first := int64(address / uintptr(len(v.image.zeros)))
+	_, err := v.image.pagemap.ReadAt(buffer, first*entryBytes)
 	return v.entries[:pages], err
 }
 

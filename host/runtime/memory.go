@@ -25,6 +25,8 @@ type linearMemory struct {
 	image *image
 	// mapping is nil if the bytes are on Go's heap.
 	mapping *mapping
+	// held bounds the bytes that the memory occupies, also after it has shrunk.
+	held int
 }
 
 // Allocate implements [experimental.MemoryAllocator]. A further module gets the same bytes.
@@ -45,9 +47,10 @@ func (m *linearMemory) Reallocate(size uint64) []byte {
 	if size > uint64(cap(m.bytes)) {
 		grown := make([]byte, size, m.room(size))
 		copy(grown, m.bytes)
-		m.bytes = grown
+		m.bytes, m.held = grown, cap(grown)
 	}
 	m.bytes = m.bytes[:size]
+	m.held = max(m.held, len(m.bytes))
 	return m.bytes
 }
 

@@ -42,7 +42,7 @@ func (p *pool) get(of *program) *instance {
 
 // put gives an instance to the pool, or closes it.
 func (p *pool) put(of *program, i *instance) {
-	bytes := int64(i.memory.Size())
+	bytes := int64(i.linear.held)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed || bytes > p.bytesMax {

@@ -79,6 +79,18 @@ func checkHoarder(t *testing.T, m *runtime.Module, last *runtime.Report) {
 	}
 }
 
+func TestPoolCountsMemoryThatHasShrunk(t *testing.T) {
+	config, last := observed(runtime.Config{PoolBytesMax: 4 << 16})
+	m := load(t, newRuntime(t, config), w.Attach(t, hoarder(20)))
+
+	for range 2 {
+		_, _ = m.RunInfer(t.Context(), mode(t, "plain"))
+		if last.Err != nil || last.Restored {
+			t.Errorf("restored: %t, error %v", last.Restored, last.Err)
+		}
+	}
+}
+
 func TestInitializeRunsOnce(t *testing.T) {
 	config, last := observed(runtime.Config{})
 	m := load(t, newRuntime(t, config), w.Attach(t, initialized(nil, []byte{0})))

@@ -32,8 +32,8 @@ type Lookup struct {
 	Site Site
 }
 
-// ClientNodes returns the nodes that a client may compute, some of them twice: all that comes before
-// Encrypt or after Decrypt, and whatever it checks with Require.
+// ClientNodes returns the nodes that a client may compute, some of them twice: all that comes
+// before Encrypt or after Decrypt, and whatever it checks with Require.
 func (f *Formula) ClientNodes() []*Node {
 	computed := f.Select(func(n *Node) bool { return n.Op == Encrypt || n.Refuses() })
 	isDecrypt := func(n *Node) bool { return n.Op == Decrypt }
