@@ -342,6 +342,9 @@ func (c *Client) watchProof(
 	if err := hasProof(task); err != nil {
 		kind, a := ErrVerification, task.GetAttestation()
 		if a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_FAILED {
+			if full := storageError(task, a.GetFailure(), a.GetFailureMessage()); full != nil {
+				return nil, c.refunded(ctx, task, full)
+			}
 			kind = failureKind(a.GetFailureMessage(), kind)
 		}
 		return nil, base.Explain(fmt.Errorf("%w: %w: %w", kind, ErrAttestation,

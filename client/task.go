@@ -122,6 +122,10 @@ func taskError(task *cerberusv1.Task) error {
 		return fmt.Errorf("%w: %s", ErrRefused, text)
 	}
 	message := task.GetFailureMessage()
+	if err := storageError(task, task.GetFailure(), message); err != nil {
+		return err
+	}
+
 	kind := failureKind(message, ErrRefused)
 	e := base.NewRPCError(kind, nil, RPCError{Doing: text, Message: base.Clean(message)})
 	base.SetDetail(e, task.GetFailure())

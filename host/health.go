@@ -52,6 +52,9 @@ func (n *Node) health() *cerberusv1.NodeHealth {
 	if disk, err := n.store.Stats(); err == nil {
 		h.DiskFreeBytes, h.DiskFloorBytes = disk.FreeBytes, disk.FloorBytes
 	}
+	if room, err := n.replicas.Room(); err == nil {
+		h.RoomBytes = &room
+	}
 	if setup := n.setup.Load(); setup != nil {
 		digest := setup.Verifier().Digest()
 		h.SetupDigest = digest[:]

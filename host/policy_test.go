@@ -62,7 +62,7 @@ func TestAdminsChangeThePolicy(t *testing.T) {
 	_, err = stranger.TryUpload(ctx, ciphertext, []byte("when it is closed"))
 	want(t, "an upload after that", err, api.PermissionDenied, "")
 	_, err = node.Admin.TryUpload(ctx, ciphertext, []byte("more than twenty bytes"))
-	want(t, "more than the quota", err, api.UploadQuota, "")
+	want(t, "more than the quota", err, api.BlobQuota, "")
 }
 
 // wantAudit looks for the four changes in the audit log: who, what, when, from where.

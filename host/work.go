@@ -44,6 +44,7 @@ func (n *Node) wireWork(
 		TaskTimeout: n.opts.Config.TaskTimeout, OwedMax: n.opts.OwedProofsMax,
 		MinPrice:     uint64(n.opts.Config.MinPrice),
 		ScaleTimeout: n.opts.Config.TaskTimeout == config.TaskTimeoutDefault,
+		Full:         n.leavesTasks,
 	}
 	cfg.Proofs = miner.Proofs{
 		Cores: n.cores, MemoryBytes: n.opts.share(), KeysDir: n.opts.path("keycommitments"),

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // The tests in this file inject a fault into real nodes, and check that doctor names it and the
@@ -50,7 +51,7 @@ func TestDoctorFullDisk(t *testing.T) {
 	if got := p.readyz(0); got != http.StatusServiceUnavailable {
 		t.Errorf("/readyz answers %d on a full disk", got)
 	}
-	p.sick(exitFailure, "disk: "+p.name(0)+" has 1 MB free.*`df -h`",
+	p.sick(exitFailure, "disk: "+p.name(0)+" has 1 MB free.*--task-retention.*`df -h`",
 		"ready: .*the disk is full.*`cerberus backup save FILE`")
 	p.alerts("CerberusDiskLow", "CerberusNodeNotReady")
 	// Commands wait for a ready node, and must not wait for this one.
@@ -62,6 +63,17 @@ func TestDoctorFullDisk(t *testing.T) {
 	if got := p.readyz(0); got != http.StatusOK {
 		t.Errorf("/readyz answers %d with space on the disk", got)
 	}
+}
+
+func TestDoctorFullQuota(t *testing.T) {
+	t.Parallel()
+	n := hosttest.Start(t, time.Now, nil)
+	p, user := newPatient(t, n), n.Stranger()
+	user.Upload(cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, make([]byte, 1e6))
+
+	p.must("cluster", "policy", "--blob-bytes-per-owner-max", "1100000")
+	p.sick(exitFailure, "quota: "+user.Key.Address().String()+" stores 1.0 MB of its quota of 1.1 MB; "+
+		"tasks.*--blob-bytes-per-owner-max.*--task-retention")
 }
 
 func TestDoctorFailingBackups(t *testing.T) {

@@ -181,8 +181,9 @@ func nodeReasons() []ReasonRow {
 			"Ask the operator to check the disk and restart the node.",
 		},
 		{
-			DiskFull, connect.CodeResourceExhausted, "The node is low on disk space.",
-			"Ask the operator to free disk space; nothing was changed.",
+			DiskFull, connect.CodeResourceExhausted,
+			"A node's disk or blob store is full; nothing was changed.",
+			errcodes.DiskFullFix,
 		},
 		{
 			Busy, connect.CodeResourceExhausted,
@@ -242,8 +243,8 @@ func blobReasons() []ReasonRow {
 		},
 		{
 			UploadQuota, connect.CodeResourceExhausted,
-			"The caller or the node has reached its quota of bytes or open uploads.",
-			"Finish open uploads, or ask the operator for a larger quota.",
+			"The caller or the node has reached its limit of open uploads.",
+			"Finish open uploads, or retry when they have ended.",
 		},
 		{
 			ChunkMismatch, connect.CodeInvalidArgument,

@@ -12,6 +12,8 @@ var (
 	ErrDiskFull = errors.New("disk full")
 	// ErrStoreFull is returned, with [ErrQuota], when the whole store would exceed its bytes.
 	ErrStoreFull = errors.New("blob store full")
+	// ErrOwnerFull is returned, with [ErrQuota], when an owner would exceed its bytes.
+	ErrOwnerFull = errors.New("the owner's quota is full")
 	// ErrQuota is returned when an owner or the whole store would exceed its bytes, or an
 	// owner its open uploads.
 	ErrQuota = errors.New("blob quota exceeded")

@@ -147,8 +147,8 @@ func (s *Store) reserve(u Upload, ownerBytes, ownerBytesMax int64) (*upload, err
 	case count >= s.cfg.UploadsPerOwnerMax:
 		return nil, fmt.Errorf("%w: %s has %d uploads open", ErrQuota, u.Owner, count)
 	case ownerBytes+u.Bytes > ownerBytesMax:
-		return nil, fmt.Errorf("%w: %s holds %d of %d bytes, %d more are too many", ErrQuota,
-			u.Owner, ownerBytes, ownerBytesMax, u.Bytes)
+		return nil, fmt.Errorf("%w: %w: %s holds %d of %d bytes, %d more are too many", ErrQuota,
+			ErrOwnerFull, u.Owner, ownerBytes, ownerBytesMax, u.Bytes)
 	}
 	if err := s.admit(u.Bytes, u.Owed); err != nil {
 		return nil, err

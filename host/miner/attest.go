@@ -328,9 +328,10 @@ func (a *attester) store(
 	if err != nil {
 		err = &worker.Error{
 			Cause: worker.CauseResource, Err: fmt.Errorf(errcodes.BundleNotStored+"%w", err),
-			// A node that is not cut off may succeed.
+			// A node that is neither cut off nor full may succeed.
 			Retryable: canRetryPublish(err) || errors.Is(err, &api.Error{Reason: api.TooFewCopies}) ||
-				errors.Is(err, &api.Error{Reason: api.NotReady}),
+				errors.Is(err, &api.Error{Reason: api.NotReady}) ||
+				errors.Is(err, &api.Error{Reason: api.DiskFull}),
 		}
 	}
 	return digest, err

@@ -48,6 +48,8 @@ type Config struct {
 	// MinPrice is how many micro-units a task has to pay, if it pays anything; cheaper ones are left
 	// to other nodes.
 	MinPrice uint64
+	// Full reports whether the node should leave all tasks to others, for lack of disk space.
+	Full func(context.Context) bool
 	// Proofs configures proving; without a setup the node proves nothing.
 	Proofs Proofs
 }
@@ -87,6 +89,7 @@ func New(cfg Config) (*Miner, error) {
 		Queue: &taskQueue{
 			Book: cfg.Book, registry: cfg.Registry, foreign: foreign, attester: a,
 			owedMax: cfg.OwedMax, minPrice: cfg.MinPrice, scale: cfg.ScaleTimeout, wake: m.Wake,
+			full: cfg.Full,
 		},
 		Runner: &taskRunner{
 			Book: cfg.Book, worker: cfg.Worker, foreign: foreign, catalog: cfg.Catalog,

@@ -38,6 +38,8 @@ type taskQueue struct {
 	scale bool
 	// wake makes the scheduler ask again.
 	wake func()
+	// full is [Config.Full].
+	full func(context.Context) bool
 }
 
 var _ sched.Queue = (*taskQueue)(nil)
@@ -45,6 +47,10 @@ var _ sched.Queue = (*taskQueue)(nil)
 // Queued implements sched.Queue. While this node owes too many proofs, tasks whose clients wait for
 // none pass those that do, and so does the next task of a client that has none under way.
 func (q *taskQueue) Queued(ctx context.Context, limit int) ([]sched.Candidate, error) {
+	if q.full(ctx) {
+		return nil, nil
+	}
+
 	var tasks, unknown []state.Task
 	var out []sched.Candidate
 	deferred := false

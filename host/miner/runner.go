@@ -3,6 +3,7 @@ package miner
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -173,7 +174,7 @@ func (r *taskRunner) finish(ctx context.Context, t *state.Task, result worker.Re
 	case refused == nil || !leaseIsOver(refused.Code):
 		err = errors.Join(err, r.fail(ctx, t, &worker.Error{
 			Cause: worker.CauseResource, Retryable: refused == nil,
-			Err: errors.New("the outputs could not be committed"),
+			Err: fmt.Errorf("the outputs could not be committed: %w", err),
 		}, false))
 	}
 	return err

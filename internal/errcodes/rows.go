@@ -80,10 +80,9 @@ func blobs() []Row {
 			"Retire the module or prune the tasks that use it.",
 		},
 		{
-			23, "blob_quota", ResourceExhausted,
+			23, BlobQuota, ResourceExhausted,
 			"The owner's storage quota is exceeded.",
-			"Forget blobs that are no longer needed, or ask an admin for a larger quota: " +
-				"`cerberus cluster policy --blob-bytes-per-owner-max SIZE`.",
+			BlobQuotaFix,
 		},
 		{
 			24, "blob_table_full", ResourceExhausted,

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -62,6 +63,8 @@ type Cluster struct {
 	Link *retry.Link
 	// Authorities are the root CAs, or nil for the system's. Tests set them before the first call.
 	Authorities *x509.CertPool
+	// RefusedBytes is the size of the last upload that found no room, or 0.
+	RefusedBytes atomic.Int64
 
 	env            *base.Env
 	pinNode        func(node, peer string) error

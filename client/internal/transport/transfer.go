@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/retry"
+	"github.com/cerberus-host/cerberus/internal/errcodes"
 	ctxtime "github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -35,6 +36,9 @@ func (c *Cluster) Upload(
 	for attempt := 1; ; attempt++ {
 		n, err := uploadMissing(ctx, to, blob, progress)
 		sent += n
+		if base.RefusedFor(err, errcodes.DiskFull, errcodes.BlobQuota) {
+			c.RefusedBytes.Store(int64(len(blob.Data)))
+		}
 
 		// With a timeout, each call has already been repeated for that long.
 		again := base.Broken(err) && c.Link.Timeout <= 0 || endedElsewhere(err)

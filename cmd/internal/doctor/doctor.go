@@ -151,6 +151,7 @@ func (e *examination) checkCluster(ctx context.Context) []*cerberusv1.Brain {
 	detail, err = checkSetups(e.via.Status.GetSetup(), nodes)
 	e.add("setup", err, detail)
 
+	e.checkQuotas(ctx)
 	e.checkState(ctx, nodes, trueOffset)
 	return brains
 }

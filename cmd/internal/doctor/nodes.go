@@ -15,24 +15,6 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// checkDisks fails before a node rejects work.
-func checkDisks(reports []nodeReport) (string, error) {
-	var low []string
-	least := reports[0].GetDiskFreeBytes()
-	for _, r := range reports {
-		free := r.GetDiskFreeBytes()
-		floor := r.GetDiskFloorBytes()
-		least = min(least, free)
-		if free < 2*floor {
-			low = append(low, fmt.Sprintf("%s has %.0f MB free, and rejects work below %.0f MB", r.name,
-				float64(free)/1e6, float64(floor)/1e6))
-		}
-	}
-
-	return fmt.Sprintf("%.1f GB free on the fullest node", float64(least)/1e9),
-		problems(low, "enlarge the disk, or free space outside the data directory (`df -h`)")
-}
-
 // checkBuckets names the nodes whose bucket fails: their disks fill up meanwhile.
 func checkBuckets(reports []nodeReport) error {
 	var failing []string

@@ -38,6 +38,9 @@ func (g *Gateway) CheckNodes(ctx context.Context, ref string) (Offer, error) {
 		} else {
 			offer, err = g.checkCluster(ctx, ref)
 		}
+		if err == nil && !b.OnlyGarbles() { // Garbled rows store nothing.
+			err = checkRoom(ctx, b)
+		}
 		return false, err
 	})
 	return offer, err
@@ -64,6 +67,15 @@ func (g *Gateway) checkCluster(ctx context.Context, ref string) (Offer, error) {
 		return Offer{}, err
 	}
 	return Offer{Price: cmp.Or(b.Price(), "0"), Members: 1}, g.checkRole(ctx)
+}
+
+// checkRoom returns an error if a disk or the quota is full. Other failures of the check say
+// nothing about calls.
+func checkRoom(ctx context.Context, b *client.Brain) error {
+	if err := b.CheckRoom(ctx); refusedFor(err, CodeDiskFull, CodeStorageQuota) {
+		return err
+	}
+	return nil
 }
 
 // checkRole returns an error unless the key may submit tasks.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/errcodes"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -54,6 +55,10 @@ const (
 	CodeTimeout  = "timeout"
 	// CodeCacheDamaged means that a file of a [Cache] has failed its authentication. Values: file.
 	CodeCacheDamaged = "cache_damaged"
+	// CodeDiskFull and CodeStorageQuota mean that the nodes' disks, or the identity's quota of blobs,
+	// have no room for a question. A later attempt may succeed. Values: as [client.ProblemRefused].
+	CodeDiskFull     = errcodes.DiskFull
+	CodeStorageQuota = errcodes.BlobQuota
 	// CodeClosed is that of [client.ErrClosed].
 	CodeClosed = "closed"
 )

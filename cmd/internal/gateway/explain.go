@@ -46,6 +46,10 @@ func codeOf(err error, p client.Problem, kind Kind) string {
 		return CodeTimeout
 	case refusedFor(err, "allowance_spent"):
 		return CodeAllowance
+	case refusedFor(err, CodeDiskFull):
+		return CodeDiskFull
+	case refusedFor(err, CodeStorageQuota):
+		return CodeStorageQuota
 	case refusedFor(err, CodeUnknownBrain, CodeUnknownLibrary):
 		return p.Values["reason"]
 	case p.Code != "":

@@ -9,14 +9,14 @@ import (
 )
 
 // Prepare opens a Brain and calls [client.Session.Prepare] for [Gateway.AskShared]. Unless one of
-// the two is called every minute, the preparation is lost. It is for servers: with the first sealed
-// Brain, it also calls [client.Client.KeepAvailable].
+// the two is called every minute, the preparation is lost. It is for servers: with the first Brain
+// that any node may be asked about, it also calls [client.Client.KeepAvailable].
 func (g *Gateway) Prepare(ctx context.Context, ref string) error {
 	b, err := g.Open(ctx, ref)
 	if err != nil {
 		return err
 	}
-	if b.Sealed() {
+	if b.Sealed() || len(g.options.Open.Regions) == 0 { // A task can carry its inputs to any voter.
 		g.startBackground()
 	}
 

@@ -20,6 +20,7 @@ type Accounts struct {
 	*base
 
 	receipts *receipts.Store
+	tasks    *Tasks
 }
 
 var _ cerberusv1connect.AccountServiceHandler = (*Accounts)(nil)
@@ -32,6 +33,9 @@ func (b *Accounts) GetAccount(
 	who, err := addressOr("address", req.GetAddress(), caller.Address)
 	if err == nil {
 		err = b.once(caller)
+	}
+	if err == nil && req.GetRoom() != nil {
+		err = b.tasks.probeRoom(ctx, caller, req.GetRoom())
 	}
 	if err != nil {
 		return nil, err
@@ -47,6 +51,9 @@ func (b *Accounts) GetAccount(
 			if len(allowances) == 0 {
 				return api.Refuse(api.PermissionDenied, "address", "the account does not belong to the caller")
 			}
+		}
+		if req.GetWithStorage() {
+			out.Storage = storageUses(v, caller.Address)
 		}
 		out.Purse = protoPurse(v, v.Purse(who))
 		for i := range allowances {

@@ -272,7 +272,7 @@ func (b *Blobs) CommitUpload(
 			}
 		})
 	if err != nil {
-		return nil, refusal(err)
+		return nil, b.publishRefusal(ctx, err, up.Bytes)
 	}
 	if b.uploaded != nil && state.BlobKind(up.Kind) == state.BlobKeySet {
 		b.uploaded(up.Digest)

@@ -66,6 +66,7 @@ func (b *Tasks) submit(
 ) (state.Response, error) {
 	store := b.blobs.catalog
 	var blobs []replica.Blob
+	var total int64
 	for _, in := range cmd.GetInputs() {
 		summed := enclosed[abi.Digest(in.GetDigest())]
 		if data := summed.Data(); data != nil {
@@ -74,6 +75,7 @@ func (b *Tasks) submit(
 				return state.Response{}, refusal(err)
 			}
 			b.blobs.metrics.BlobIn(len(data))
+			total += int64(len(data))
 			blobs = append(blobs,
 				replica.Blob{Digest: d, Bytes: int64(len(data)), Regions: cmd.GetRegions()})
 		}
@@ -92,7 +94,7 @@ func (b *Tasks) submit(
 		// The same call has reached another node before, which chose other holders.
 		return state.Response{Task: abi.TaskID(cmd.GetTaskId())}, nil
 	}
-	return resp, refusal(err)
+	return resp, b.publishRefusal(ctx, err, total)
 }
 
 // submitted reports whether the task of a command is there, with the same inputs.

@@ -88,6 +88,8 @@ func sentinelReasons() []sentinelReason {
 
 		{blob.ErrFailed, api.StorageFailed},
 		{blob.ErrDiskFull, api.DiskFull},
+		{blob.ErrStoreFull, api.DiskFull},
+		{blob.ErrOwnerFull, api.BlobQuota},
 		{blob.ErrQuota, api.UploadQuota},
 		{blob.ErrUpload, api.UnknownUpload},
 		{blob.ErrChunk, api.ChunkMismatch},

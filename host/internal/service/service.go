@@ -86,6 +86,10 @@ func New(cfg Config) *Service {
 		base: f, store: cfg.Store, catalog: cfg.Catalog, metrics: cfg.Metrics, uploaded: cfg.Uploaded,
 		makeRoom: cfg.MakeRoom,
 	}
+	tasks := &Tasks{
+		base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,
+		prepares: make(chan struct{}, preparesMax), serving: cfg.Serving, onKeySet: &cfg.Submitted,
+	}
 	return &Service{
 		base: f, workers: cfg.Workers,
 		Nodes: &Nodes{
@@ -98,12 +102,9 @@ func New(cfg Config) *Service {
 			proofLimits: worker.ProofLimits{Cores: cfg.Cores, MemoryBytes: cfg.MemoryBytes},
 			mines:       cfg.Workers > 0,
 		},
-		Tasks: &Tasks{
-			base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,
-			prepares: make(chan struct{}, preparesMax), serving: cfg.Serving, onKeySet: &cfg.Submitted,
-		},
+		Tasks:     tasks,
 		Libraries: &Libraries{base: f, shelf: cfg.Shelf, blobs: blobs},
-		Accounts:  &Accounts{base: f, receipts: cfg.Receipts},
+		Accounts:  &Accounts{base: f, receipts: cfg.Receipts, tasks: tasks},
 		Network:   &Network{base: f, receipts: cfg.Receipts},
 	}
 }

@@ -319,8 +319,6 @@ func (b *Tasks) checkQuota(ctx context.Context, caller api.Caller, room int64) e
 			return &api.Error{
 				Reason: api.BlobQuota, Message: fmt.Sprintf("the task stores about %d bytes, and %s "+
 					"has %d left of %d", room, caller.Address, left, v.Policy().BlobBytesPerOwnerMax),
-				Fix: "Delete tasks whose results you have read (`cerberus tasks rm`), or ask an admin for a " +
-					"higher limit.",
 			}
 		}
 		return nil

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -82,14 +81,16 @@ func statusOf(err error) *connect.Error {
 		gateway.KindUsage: connect.CodeInvalidArgument, gateway.KindUnreachable: connect.CodeUnavailable,
 		gateway.KindRefused: connect.CodeFailedPrecondition,
 	}[e.Kind], connect.CodeInternal)
-	if code == gateway.CodeCanceled {
+	switch code {
+	case gateway.CodeCanceled:
 		status = connect.CodeCanceled
-	} else if slices.Contains([]string{
-		gateway.CodeBudget, quotaUsedUp, "too_few_units", "allowance_spent", "budget_spent", "busy",
-		"loss_limit",
-	}, code) {
+	case gateway.CodeDiskFull:
+		status = connect.CodeUnavailable
+	case gateway.CodeBudget, gateway.CodeStorageQuota, quotaUsedUp, "too_few_units",
+		"allowance_spent", "budget_spent", "busy", "loss_limit":
 		status = connect.CodeResourceExhausted
 	}
+
 	// A line refers to the result of [jsonLines], which the caller has never seen.
 	return withCode(code, errorf(status, "%s", ingest.TrimLine(e.Text)))
 }

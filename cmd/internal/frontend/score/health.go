@@ -101,6 +101,8 @@ func reasons() []reason {
 		},
 
 		outage(reasonUnreachable, "too few nodes respond", "member_absent"),
+		outage(gateway.CodeDiskFull, "the nodes' disks are full"),
+		outage(gateway.CodeStorageQuota, "the identity's storage quota is full"),
 		outage(reasonReplies, "the store of --replies is unavailable"),
 		outage(reasonRepliesFull, "the store of --replies is full"),
 

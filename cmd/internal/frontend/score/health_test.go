@@ -56,7 +56,10 @@ func (r *rig) wantReadiness(code string) {
 	r.checkPayment(r.t.Context(), r.models[0])
 	r.wantProbe("/readyz", code)
 
-	shared := []string{"ok", "too_few_units", quotaUsedUp, reasonReplies, reasonRepliesFull}
+	shared := []string{
+		"ok", "too_few_units", quotaUsedUp, reasonReplies, reasonRepliesFull, gateway.CodeDiskFull,
+		gateway.CodeStorageQuota,
+	}
 	own, status := code, "NOT_SERVING"
 	if slices.Contains(shared, code) {
 		own, status = "ok", "STATUS_SERVING"

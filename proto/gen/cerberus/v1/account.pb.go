@@ -1123,7 +1123,12 @@ func (x *Bond) GetBarredUntilMs() int64 {
 type GetAccountRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty for the caller's own.
-	Address       []byte `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	Address []byte `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// If set, the call is refused with disk_full or blob_quota unless the cluster has this room for
+	// the caller. It needs the client role. Earlier releases ignore it.
+	Room *RoomQuery `protobuf:"bytes,2,opt,name=room,proto3" json:"room,omitempty"`
+	// Also report the use of storage quotas.
+	WithStorage   bool `protobuf:"varint,3,opt,name=with_storage,json=withStorage,proto3" json:"with_storage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1165,16 +1170,165 @@ func (x *GetAccountRequest) GetAddress() []byte {
 	return nil
 }
 
-type GetAccountResponse struct {
+func (x *GetAccountRequest) GetRoom() *RoomQuery {
+	if x != nil {
+		return x.Room
+	}
+	return nil
+}
+
+func (x *GetAccountRequest) GetWithStorage() bool {
+	if x != nil {
+		return x.WithStorage
+	}
+	return false
+}
+
+// RoomQuery describes what a client would store.
+type RoomQuery struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The bytes of its inputs and keys.
+	UploadBytes int64 `protobuf:"varint,1,opt,name=upload_bytes,json=uploadBytes,proto3" json:"upload_bytes,omitempty"`
+	// The Brain and the Plan of its task; the digest is empty if there is no task.
+	Brain      uint32 `protobuf:"varint,2,opt,name=brain,proto3" json:"brain,omitempty"`
+	PlanDigest []byte `protobuf:"bytes,3,opt,name=plan_digest,json=planDigest,proto3" json:"plan_digest,omitempty"`
+	// Whether the task has a proof that counts against the client's quota.
+	Proof         bool `protobuf:"varint,4,opt,name=proof,proto3" json:"proof,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoomQuery) Reset() {
+	*x = RoomQuery{}
+	mi := &file_cerberus_v1_account_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoomQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoomQuery) ProtoMessage() {}
+
+func (x *RoomQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_account_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoomQuery.ProtoReflect.Descriptor instead.
+func (*RoomQuery) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RoomQuery) GetUploadBytes() int64 {
+	if x != nil {
+		return x.UploadBytes
+	}
+	return 0
+}
+
+func (x *RoomQuery) GetBrain() uint32 {
+	if x != nil {
+		return x.Brain
+	}
+	return 0
+}
+
+func (x *RoomQuery) GetPlanDigest() []byte {
+	if x != nil {
+		return x.PlanDigest
+	}
+	return nil
+}
+
+func (x *RoomQuery) GetProof() bool {
+	if x != nil {
+		return x.Proof
+	}
+	return false
+}
+
+// StorageUse is how many bytes of blobs an account owns, and how many it may own.
+type StorageUse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Purse         *Purse                 `protobuf:"bytes,1,opt,name=purse,proto3" json:"purse,omitempty"`
+	Address       []byte                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	BytesMax      uint64                 `protobuf:"varint,3,opt,name=bytes_max,json=bytesMax,proto3" json:"bytes_max,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StorageUse) Reset() {
+	*x = StorageUse{}
+	mi := &file_cerberus_v1_account_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StorageUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StorageUse) ProtoMessage() {}
+
+func (x *StorageUse) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_account_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StorageUse.ProtoReflect.Descriptor instead.
+func (*StorageUse) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *StorageUse) GetAddress() []byte {
+	if x != nil {
+		return x.Address
+	}
+	return nil
+}
+
+func (x *StorageUse) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *StorageUse) GetBytesMax() uint64 {
+	if x != nil {
+		return x.BytesMax
+	}
+	return 0
+}
+
+type GetAccountResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Purse *Purse                 `protobuf:"bytes,1,opt,name=purse,proto3" json:"purse,omitempty"`
+	// With with_storage, the caller's use. For an admin, the fullest other accounts follow.
+	Storage       []*StorageUse `protobuf:"bytes,2,rep,name=storage,proto3" json:"storage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetAccountResponse) Reset() {
 	*x = GetAccountResponse{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[13]
+	mi := &file_cerberus_v1_account_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1186,7 +1340,7 @@ func (x *GetAccountResponse) String() string {
 func (*GetAccountResponse) ProtoMessage() {}
 
 func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[13]
+	mi := &file_cerberus_v1_account_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,12 +1353,19 @@ func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountResponse.ProtoReflect.Descriptor instead.
 func (*GetAccountResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{13}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetAccountResponse) GetPurse() *Purse {
 	if x != nil {
 		return x.Purse
+	}
+	return nil
+}
+
+func (x *GetAccountResponse) GetStorage() []*StorageUse {
+	if x != nil {
+		return x.Storage
 	}
 	return nil
 }
@@ -1221,7 +1382,7 @@ type ListAccountsRequest struct {
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[14]
+	mi := &file_cerberus_v1_account_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1394,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[14]
+	mi := &file_cerberus_v1_account_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1407,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{14}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListAccountsRequest) GetAfter() []byte {
@@ -1275,7 +1436,7 @@ type ListAccountsResponse struct {
 
 func (x *ListAccountsResponse) Reset() {
 	*x = ListAccountsResponse{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[15]
+	mi := &file_cerberus_v1_account_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1287,7 +1448,7 @@ func (x *ListAccountsResponse) String() string {
 func (*ListAccountsResponse) ProtoMessage() {}
 
 func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[15]
+	mi := &file_cerberus_v1_account_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1300,7 +1461,7 @@ func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsResponse.ProtoReflect.Descriptor instead.
 func (*ListAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{15}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListAccountsResponse) GetPurses() []*Purse {
@@ -1364,7 +1525,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[16]
+	mi := &file_cerberus_v1_account_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1376,7 +1537,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[16]
+	mi := &file_cerberus_v1_account_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1389,7 +1550,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{16}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Receipt) GetNumber() uint64 {
@@ -1596,7 +1757,7 @@ type ListReceiptsRequest struct {
 
 func (x *ListReceiptsRequest) Reset() {
 	*x = ListReceiptsRequest{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[17]
+	mi := &file_cerberus_v1_account_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1769,7 @@ func (x *ListReceiptsRequest) String() string {
 func (*ListReceiptsRequest) ProtoMessage() {}
 
 func (x *ListReceiptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[17]
+	mi := &file_cerberus_v1_account_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1782,7 @@ func (x *ListReceiptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReceiptsRequest.ProtoReflect.Descriptor instead.
 func (*ListReceiptsRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{17}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListReceiptsRequest) GetAddress() []byte {
@@ -1687,7 +1848,7 @@ type ListReceiptsResponse struct {
 
 func (x *ListReceiptsResponse) Reset() {
 	*x = ListReceiptsResponse{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[18]
+	mi := &file_cerberus_v1_account_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +1860,7 @@ func (x *ListReceiptsResponse) String() string {
 func (*ListReceiptsResponse) ProtoMessage() {}
 
 func (x *ListReceiptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[18]
+	mi := &file_cerberus_v1_account_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +1873,7 @@ func (x *ListReceiptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReceiptsResponse.ProtoReflect.Descriptor instead.
 func (*ListReceiptsResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{18}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListReceiptsResponse) GetReceipts() []*Receipt {
@@ -1749,7 +1910,7 @@ type GetReceiptRequest struct {
 
 func (x *GetReceiptRequest) Reset() {
 	*x = GetReceiptRequest{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[19]
+	mi := &file_cerberus_v1_account_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1761,7 +1922,7 @@ func (x *GetReceiptRequest) String() string {
 func (*GetReceiptRequest) ProtoMessage() {}
 
 func (x *GetReceiptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[19]
+	mi := &file_cerberus_v1_account_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1774,7 +1935,7 @@ func (x *GetReceiptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReceiptRequest.ProtoReflect.Descriptor instead.
 func (*GetReceiptRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{19}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetReceiptRequest) GetWhich() isGetReceiptRequest_Which {
@@ -1834,7 +1995,7 @@ type GetReceiptResponse struct {
 
 func (x *GetReceiptResponse) Reset() {
 	*x = GetReceiptResponse{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[20]
+	mi := &file_cerberus_v1_account_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1846,7 +2007,7 @@ func (x *GetReceiptResponse) String() string {
 func (*GetReceiptResponse) ProtoMessage() {}
 
 func (x *GetReceiptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[20]
+	mi := &file_cerberus_v1_account_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1859,7 +2020,7 @@ func (x *GetReceiptResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReceiptResponse.ProtoReflect.Descriptor instead.
 func (*GetReceiptResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{20}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetReceiptResponse) GetReceipt() *Receipt {
@@ -1909,7 +2070,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[21]
+	mi := &file_cerberus_v1_account_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +2082,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[21]
+	mi := &file_cerberus_v1_account_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +2095,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{21}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Checkpoint) GetText() string {
@@ -1961,7 +2122,7 @@ type CheckpointSignature struct {
 
 func (x *CheckpointSignature) Reset() {
 	*x = CheckpointSignature{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[22]
+	mi := &file_cerberus_v1_account_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2134,7 @@ func (x *CheckpointSignature) String() string {
 func (*CheckpointSignature) ProtoMessage() {}
 
 func (x *CheckpointSignature) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[22]
+	mi := &file_cerberus_v1_account_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2147,7 @@ func (x *CheckpointSignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointSignature.ProtoReflect.Descriptor instead.
 func (*CheckpointSignature) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{22}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CheckpointSignature) GetNode() []byte {
@@ -2013,7 +2174,7 @@ type GetCheckpointRequest struct {
 
 func (x *GetCheckpointRequest) Reset() {
 	*x = GetCheckpointRequest{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[23]
+	mi := &file_cerberus_v1_account_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2025,7 +2186,7 @@ func (x *GetCheckpointRequest) String() string {
 func (*GetCheckpointRequest) ProtoMessage() {}
 
 func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[23]
+	mi := &file_cerberus_v1_account_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2038,7 +2199,7 @@ func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointRequest.ProtoReflect.Descriptor instead.
 func (*GetCheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{23}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetCheckpointRequest) GetSince() uint64 {
@@ -2061,7 +2222,7 @@ type GetCheckpointResponse struct {
 
 func (x *GetCheckpointResponse) Reset() {
 	*x = GetCheckpointResponse{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[24]
+	mi := &file_cerberus_v1_account_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2234,7 @@ func (x *GetCheckpointResponse) String() string {
 func (*GetCheckpointResponse) ProtoMessage() {}
 
 func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[24]
+	mi := &file_cerberus_v1_account_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2247,7 @@ func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointResponse.ProtoReflect.Descriptor instead.
 func (*GetCheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{24}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetCheckpointResponse) GetCheckpoint() *Checkpoint {
@@ -2123,7 +2284,7 @@ type SetBudgetRequest struct {
 
 func (x *SetBudgetRequest) Reset() {
 	*x = SetBudgetRequest{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[25]
+	mi := &file_cerberus_v1_account_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2296,7 @@ func (x *SetBudgetRequest) String() string {
 func (*SetBudgetRequest) ProtoMessage() {}
 
 func (x *SetBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[25]
+	mi := &file_cerberus_v1_account_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2309,7 @@ func (x *SetBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBudgetRequest.ProtoReflect.Descriptor instead.
 func (*SetBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{25}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SetBudgetRequest) GetAddress() []byte {
@@ -2180,7 +2341,7 @@ type SetBudgetResponse struct {
 
 func (x *SetBudgetResponse) Reset() {
 	*x = SetBudgetResponse{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[26]
+	mi := &file_cerberus_v1_account_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2192,7 +2353,7 @@ func (x *SetBudgetResponse) String() string {
 func (*SetBudgetResponse) ProtoMessage() {}
 
 func (x *SetBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[26]
+	mi := &file_cerberus_v1_account_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2205,7 +2366,7 @@ func (x *SetBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBudgetResponse.ProtoReflect.Descriptor instead.
 func (*SetBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{26}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{28}
 }
 
 type EraseNamesRequest struct {
@@ -2217,7 +2378,7 @@ type EraseNamesRequest struct {
 
 func (x *EraseNamesRequest) Reset() {
 	*x = EraseNamesRequest{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[27]
+	mi := &file_cerberus_v1_account_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2390,7 @@ func (x *EraseNamesRequest) String() string {
 func (*EraseNamesRequest) ProtoMessage() {}
 
 func (x *EraseNamesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[27]
+	mi := &file_cerberus_v1_account_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2403,7 @@ func (x *EraseNamesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseNamesRequest.ProtoReflect.Descriptor instead.
 func (*EraseNamesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{27}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EraseNamesRequest) GetAddress() []byte {
@@ -2260,7 +2421,7 @@ type EraseNamesResponse struct {
 
 func (x *EraseNamesResponse) Reset() {
 	*x = EraseNamesResponse{}
-	mi := &file_cerberus_v1_account_proto_msgTypes[28]
+	mi := &file_cerberus_v1_account_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2433,7 @@ func (x *EraseNamesResponse) String() string {
 func (*EraseNamesResponse) ProtoMessage() {}
 
 func (x *EraseNamesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_account_proto_msgTypes[28]
+	mi := &file_cerberus_v1_account_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2446,7 @@ func (x *EraseNamesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseNamesResponse.ProtoReflect.Descriptor instead.
 func (*EraseNamesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{28}
+	return file_cerberus_v1_account_proto_rawDescGZIP(), []int{30}
 }
 
 var File_cerberus_v1_account_proto protoreflect.FileDescriptor
@@ -2367,11 +2528,25 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\fR\x04node\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\x16\n" +
 	"\x06needed\x18\x03 \x01(\tR\x06needed\x12&\n" +
-	"\x0fbarred_until_ms\x18\x04 \x01(\x03R\rbarredUntilMs\"6\n" +
+	"\x0fbarred_until_ms\x18\x04 \x01(\x03R\rbarredUntilMs\"\x85\x01\n" +
 	"\x11GetAccountRequest\x12!\n" +
-	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02\x18\x14R\aaddress\">\n" +
+	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02\x18\x14R\aaddress\x12*\n" +
+	"\x04room\x18\x02 \x01(\v2\x16.cerberus.v1.RoomQueryR\x04room\x12!\n" +
+	"\fwith_storage\x18\x03 \x01(\bR\vwithStorage\"\x94\x01\n" +
+	"\tRoomQuery\x121\n" +
+	"\fupload_bytes\x18\x01 \x01(\x03B\x0e\xbaH\v\"\t\x18\x80\x80\x80\x80\x80 (\x00R\vuploadBytes\x12\x14\n" +
+	"\x05brain\x18\x02 \x01(\rR\x05brain\x12(\n" +
+	"\vplan_digest\x18\x03 \x01(\fB\a\xbaH\x04z\x02\x18 R\n" +
+	"planDigest\x12\x14\n" +
+	"\x05proof\x18\x04 \x01(\bR\x05proof\"Y\n" +
+	"\n" +
+	"StorageUse\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\fR\aaddress\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x1b\n" +
+	"\tbytes_max\x18\x03 \x01(\x04R\bbytesMax\"q\n" +
 	"\x12GetAccountResponse\x12(\n" +
-	"\x05purse\x18\x01 \x01(\v2\x12.cerberus.v1.PurseR\x05purse\"T\n" +
+	"\x05purse\x18\x01 \x01(\v2\x12.cerberus.v1.PurseR\x05purse\x121\n" +
+	"\astorage\x18\x02 \x03(\v2\x17.cerberus.v1.StorageUseR\astorage\"T\n" +
 	"\x13ListAccountsRequest\x12\x1d\n" +
 	"\x05after\x18\x01 \x01(\fB\a\xbaH\x04z\x02\x18\x14R\x05after\x12\x1e\n" +
 	"\x05limit\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x05limit\"V\n" +
@@ -2510,7 +2685,7 @@ func file_cerberus_v1_account_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_v1_account_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_cerberus_v1_account_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_cerberus_v1_account_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_cerberus_v1_account_proto_goTypes = []any{
 	(ReceiptKind)(0),              // 0: cerberus.v1.ReceiptKind
 	(RefundReason)(0),             // 1: cerberus.v1.RefundReason
@@ -2527,23 +2702,25 @@ var file_cerberus_v1_account_proto_goTypes = []any{
 	(*Allowance)(nil),             // 12: cerberus.v1.Allowance
 	(*Bond)(nil),                  // 13: cerberus.v1.Bond
 	(*GetAccountRequest)(nil),     // 14: cerberus.v1.GetAccountRequest
-	(*GetAccountResponse)(nil),    // 15: cerberus.v1.GetAccountResponse
-	(*ListAccountsRequest)(nil),   // 16: cerberus.v1.ListAccountsRequest
-	(*ListAccountsResponse)(nil),  // 17: cerberus.v1.ListAccountsResponse
-	(*Receipt)(nil),               // 18: cerberus.v1.Receipt
-	(*ListReceiptsRequest)(nil),   // 19: cerberus.v1.ListReceiptsRequest
-	(*ListReceiptsResponse)(nil),  // 20: cerberus.v1.ListReceiptsResponse
-	(*GetReceiptRequest)(nil),     // 21: cerberus.v1.GetReceiptRequest
-	(*GetReceiptResponse)(nil),    // 22: cerberus.v1.GetReceiptResponse
-	(*Checkpoint)(nil),            // 23: cerberus.v1.Checkpoint
-	(*CheckpointSignature)(nil),   // 24: cerberus.v1.CheckpointSignature
-	(*GetCheckpointRequest)(nil),  // 25: cerberus.v1.GetCheckpointRequest
-	(*GetCheckpointResponse)(nil), // 26: cerberus.v1.GetCheckpointResponse
-	(*SetBudgetRequest)(nil),      // 27: cerberus.v1.SetBudgetRequest
-	(*SetBudgetResponse)(nil),     // 28: cerberus.v1.SetBudgetResponse
-	(*EraseNamesRequest)(nil),     // 29: cerberus.v1.EraseNamesRequest
-	(*EraseNamesResponse)(nil),    // 30: cerberus.v1.EraseNamesResponse
-	(*Node)(nil),                  // 31: cerberus.v1.Node
+	(*RoomQuery)(nil),             // 15: cerberus.v1.RoomQuery
+	(*StorageUse)(nil),            // 16: cerberus.v1.StorageUse
+	(*GetAccountResponse)(nil),    // 17: cerberus.v1.GetAccountResponse
+	(*ListAccountsRequest)(nil),   // 18: cerberus.v1.ListAccountsRequest
+	(*ListAccountsResponse)(nil),  // 19: cerberus.v1.ListAccountsResponse
+	(*Receipt)(nil),               // 20: cerberus.v1.Receipt
+	(*ListReceiptsRequest)(nil),   // 21: cerberus.v1.ListReceiptsRequest
+	(*ListReceiptsResponse)(nil),  // 22: cerberus.v1.ListReceiptsResponse
+	(*GetReceiptRequest)(nil),     // 23: cerberus.v1.GetReceiptRequest
+	(*GetReceiptResponse)(nil),    // 24: cerberus.v1.GetReceiptResponse
+	(*Checkpoint)(nil),            // 25: cerberus.v1.Checkpoint
+	(*CheckpointSignature)(nil),   // 26: cerberus.v1.CheckpointSignature
+	(*GetCheckpointRequest)(nil),  // 27: cerberus.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil), // 28: cerberus.v1.GetCheckpointResponse
+	(*SetBudgetRequest)(nil),      // 29: cerberus.v1.SetBudgetRequest
+	(*SetBudgetResponse)(nil),     // 30: cerberus.v1.SetBudgetResponse
+	(*EraseNamesRequest)(nil),     // 31: cerberus.v1.EraseNamesRequest
+	(*EraseNamesResponse)(nil),    // 32: cerberus.v1.EraseNamesResponse
+	(*Node)(nil),                  // 33: cerberus.v1.Node
 }
 var file_cerberus_v1_account_proto_depIdxs = []int32{
 	3,  // 0: cerberus.v1.ActRequest.send:type_name -> cerberus.v1.Send
@@ -2555,37 +2732,39 @@ var file_cerberus_v1_account_proto_depIdxs = []int32{
 	9,  // 6: cerberus.v1.ActRequest.set_price:type_name -> cerberus.v1.SetPrice
 	12, // 7: cerberus.v1.Purse.allowances:type_name -> cerberus.v1.Allowance
 	13, // 8: cerberus.v1.Purse.bonds:type_name -> cerberus.v1.Bond
-	11, // 9: cerberus.v1.GetAccountResponse.purse:type_name -> cerberus.v1.Purse
-	11, // 10: cerberus.v1.ListAccountsResponse.purses:type_name -> cerberus.v1.Purse
-	0,  // 11: cerberus.v1.Receipt.kind:type_name -> cerberus.v1.ReceiptKind
-	1,  // 12: cerberus.v1.Receipt.refund:type_name -> cerberus.v1.RefundReason
-	18, // 13: cerberus.v1.ListReceiptsResponse.receipts:type_name -> cerberus.v1.Receipt
-	18, // 14: cerberus.v1.GetReceiptResponse.receipt:type_name -> cerberus.v1.Receipt
-	23, // 15: cerberus.v1.GetReceiptResponse.checkpoint:type_name -> cerberus.v1.Checkpoint
-	24, // 16: cerberus.v1.Checkpoint.signatures:type_name -> cerberus.v1.CheckpointSignature
-	23, // 17: cerberus.v1.GetCheckpointResponse.checkpoint:type_name -> cerberus.v1.Checkpoint
-	31, // 18: cerberus.v1.GetCheckpointResponse.voters:type_name -> cerberus.v1.Node
-	2,  // 19: cerberus.v1.AccountService.Act:input_type -> cerberus.v1.ActRequest
-	14, // 20: cerberus.v1.AccountService.GetAccount:input_type -> cerberus.v1.GetAccountRequest
-	16, // 21: cerberus.v1.AccountService.ListAccounts:input_type -> cerberus.v1.ListAccountsRequest
-	19, // 22: cerberus.v1.AccountService.ListReceipts:input_type -> cerberus.v1.ListReceiptsRequest
-	21, // 23: cerberus.v1.AccountService.GetReceipt:input_type -> cerberus.v1.GetReceiptRequest
-	25, // 24: cerberus.v1.AccountService.GetCheckpoint:input_type -> cerberus.v1.GetCheckpointRequest
-	27, // 25: cerberus.v1.AccountService.SetBudget:input_type -> cerberus.v1.SetBudgetRequest
-	29, // 26: cerberus.v1.AccountService.EraseNames:input_type -> cerberus.v1.EraseNamesRequest
-	10, // 27: cerberus.v1.AccountService.Act:output_type -> cerberus.v1.ActResponse
-	15, // 28: cerberus.v1.AccountService.GetAccount:output_type -> cerberus.v1.GetAccountResponse
-	17, // 29: cerberus.v1.AccountService.ListAccounts:output_type -> cerberus.v1.ListAccountsResponse
-	20, // 30: cerberus.v1.AccountService.ListReceipts:output_type -> cerberus.v1.ListReceiptsResponse
-	22, // 31: cerberus.v1.AccountService.GetReceipt:output_type -> cerberus.v1.GetReceiptResponse
-	26, // 32: cerberus.v1.AccountService.GetCheckpoint:output_type -> cerberus.v1.GetCheckpointResponse
-	28, // 33: cerberus.v1.AccountService.SetBudget:output_type -> cerberus.v1.SetBudgetResponse
-	30, // 34: cerberus.v1.AccountService.EraseNames:output_type -> cerberus.v1.EraseNamesResponse
-	27, // [27:35] is the sub-list for method output_type
-	19, // [19:27] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	15, // 9: cerberus.v1.GetAccountRequest.room:type_name -> cerberus.v1.RoomQuery
+	11, // 10: cerberus.v1.GetAccountResponse.purse:type_name -> cerberus.v1.Purse
+	16, // 11: cerberus.v1.GetAccountResponse.storage:type_name -> cerberus.v1.StorageUse
+	11, // 12: cerberus.v1.ListAccountsResponse.purses:type_name -> cerberus.v1.Purse
+	0,  // 13: cerberus.v1.Receipt.kind:type_name -> cerberus.v1.ReceiptKind
+	1,  // 14: cerberus.v1.Receipt.refund:type_name -> cerberus.v1.RefundReason
+	20, // 15: cerberus.v1.ListReceiptsResponse.receipts:type_name -> cerberus.v1.Receipt
+	20, // 16: cerberus.v1.GetReceiptResponse.receipt:type_name -> cerberus.v1.Receipt
+	25, // 17: cerberus.v1.GetReceiptResponse.checkpoint:type_name -> cerberus.v1.Checkpoint
+	26, // 18: cerberus.v1.Checkpoint.signatures:type_name -> cerberus.v1.CheckpointSignature
+	25, // 19: cerberus.v1.GetCheckpointResponse.checkpoint:type_name -> cerberus.v1.Checkpoint
+	33, // 20: cerberus.v1.GetCheckpointResponse.voters:type_name -> cerberus.v1.Node
+	2,  // 21: cerberus.v1.AccountService.Act:input_type -> cerberus.v1.ActRequest
+	14, // 22: cerberus.v1.AccountService.GetAccount:input_type -> cerberus.v1.GetAccountRequest
+	18, // 23: cerberus.v1.AccountService.ListAccounts:input_type -> cerberus.v1.ListAccountsRequest
+	21, // 24: cerberus.v1.AccountService.ListReceipts:input_type -> cerberus.v1.ListReceiptsRequest
+	23, // 25: cerberus.v1.AccountService.GetReceipt:input_type -> cerberus.v1.GetReceiptRequest
+	27, // 26: cerberus.v1.AccountService.GetCheckpoint:input_type -> cerberus.v1.GetCheckpointRequest
+	29, // 27: cerberus.v1.AccountService.SetBudget:input_type -> cerberus.v1.SetBudgetRequest
+	31, // 28: cerberus.v1.AccountService.EraseNames:input_type -> cerberus.v1.EraseNamesRequest
+	10, // 29: cerberus.v1.AccountService.Act:output_type -> cerberus.v1.ActResponse
+	17, // 30: cerberus.v1.AccountService.GetAccount:output_type -> cerberus.v1.GetAccountResponse
+	19, // 31: cerberus.v1.AccountService.ListAccounts:output_type -> cerberus.v1.ListAccountsResponse
+	22, // 32: cerberus.v1.AccountService.ListReceipts:output_type -> cerberus.v1.ListReceiptsResponse
+	24, // 33: cerberus.v1.AccountService.GetReceipt:output_type -> cerberus.v1.GetReceiptResponse
+	28, // 34: cerberus.v1.AccountService.GetCheckpoint:output_type -> cerberus.v1.GetCheckpointResponse
+	30, // 35: cerberus.v1.AccountService.SetBudget:output_type -> cerberus.v1.SetBudgetResponse
+	32, // 36: cerberus.v1.AccountService.EraseNames:output_type -> cerberus.v1.EraseNamesResponse
+	29, // [29:37] is the sub-list for method output_type
+	21, // [21:29] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_account_proto_init() }
@@ -2604,10 +2783,10 @@ func file_cerberus_v1_account_proto_init() {
 		(*ActRequest_SetPrice)(nil),
 	}
 	file_cerberus_v1_account_proto_msgTypes[8].OneofWrappers = []any{}
-	file_cerberus_v1_account_proto_msgTypes[16].OneofWrappers = []any{}
-	file_cerberus_v1_account_proto_msgTypes[17].OneofWrappers = []any{}
 	file_cerberus_v1_account_proto_msgTypes[18].OneofWrappers = []any{}
-	file_cerberus_v1_account_proto_msgTypes[19].OneofWrappers = []any{
+	file_cerberus_v1_account_proto_msgTypes[19].OneofWrappers = []any{}
+	file_cerberus_v1_account_proto_msgTypes[20].OneofWrappers = []any{}
+	file_cerberus_v1_account_proto_msgTypes[21].OneofWrappers = []any{
 		(*GetReceiptRequest_Number)(nil),
 		(*GetReceiptRequest_Task)(nil),
 	}
@@ -2617,7 +2796,7 @@ func file_cerberus_v1_account_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_account_proto_rawDesc), len(file_cerberus_v1_account_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -570,8 +570,10 @@ type NodeHealth struct {
 	VouchersLost uint64 `protobuf:"varint,16,opt,name=vouchers_lost,json=vouchersLost,proto3" json:"vouchers_lost,omitempty"`
 	// The bytes that it asks the leader to free on its disk, by pruning delivered answers.
 	RoomWantedBytes int64 `protobuf:"varint,17,opt,name=room_wanted_bytes,json=roomWantedBytes,proto3" json:"room_wanted_bytes,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The bytes of new blobs that its disk and --blob-bytes-max allow; absent in earlier releases.
+	RoomBytes     *int64 `protobuf:"varint,18,opt,name=room_bytes,json=roomBytes,proto3,oneof" json:"room_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeHealth) Reset() {
@@ -719,6 +721,13 @@ func (x *NodeHealth) GetVouchersLost() uint64 {
 func (x *NodeHealth) GetRoomWantedBytes() int64 {
 	if x != nil {
 		return x.RoomWantedBytes
+	}
+	return 0
+}
+
+func (x *NodeHealth) GetRoomBytes() int64 {
+	if x != nil && x.RoomBytes != nil {
+		return *x.RoomBytes
 	}
 	return 0
 }
@@ -3329,7 +3338,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
 	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
-	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xc4\x06\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xf7\x06\n" +
 	"\n" +
 	"NodeHealth\x122\n" +
 	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
@@ -3349,7 +3358,10 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x10unreachable_from\x18\x0e \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x0funreachableFrom\x12D\n" +
 	"\x0fbooking_backlog\x18\x0f \x01(\v2\x1b.cerberus.v1.BookingBacklogR\x0ebookingBacklog\x12#\n" +
 	"\rvouchers_lost\x18\x10 \x01(\x04R\fvouchersLost\x12*\n" +
-	"\x11room_wanted_bytes\x18\x11 \x01(\x03R\x0froomWantedBytes\"\x85\x01\n" +
+	"\x11room_wanted_bytes\x18\x11 \x01(\x03R\x0froomWantedBytes\x12\"\n" +
+	"\n" +
+	"room_bytes\x18\x12 \x01(\x03H\x00R\troomBytes\x88\x01\x01B\r\n" +
+	"\v_room_bytes\"\x85\x01\n" +
 	"\x0eBookingBacklog\x12\x1a\n" +
 	"\bvouchers\x18\x01 \x01(\rR\bvouchers\x12\x1b\n" +
 	"\texpiry_ms\x18\x02 \x01(\x03R\bexpiryMs\x12\x1e\n" +
@@ -3710,6 +3722,7 @@ func file_cerberus_v1_node_proto_init() {
 	if File_cerberus_v1_node_proto != nil {
 		return
 	}
+	file_cerberus_v1_node_proto_msgTypes[2].OneofWrappers = []any{}
 	file_cerberus_v1_node_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

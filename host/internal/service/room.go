@@ -1,0 +1,113 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
+	"github.com/cerberus-host/cerberus/host/replica"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// fullestListed is how many accounts' use of storage an admin is told.
+const fullestListed = 16
+
+// probeRoom refuses a query as its uploads and its task would be refused for lack of room.
+func (b *Tasks) probeRoom(ctx context.Context, caller api.Caller, q *cerberusv1.RoomQuery) error {
+	var task worker.Task
+	err := b.read(ctx, func(v *state.View) error {
+		task = taskOfPlan(v, abi.BrainID(q.GetBrain()), q.GetPlanDigest())
+		return need(v, caller, state.RoleClient)
+	})
+	if err != nil {
+		return err
+	}
+
+	bytes := q.GetUploadBytes()
+	if !task.Plan.IsZero() {
+		stored, _ := b.worker.Room(ctx, task, q.GetProof()) // A full node may fail to load the Plan.
+		bytes += stored
+	}
+
+	err = b.blobs.withRoom(ctx, caller.Address, bytes, func() error {
+		if err := b.blobs.catalog.Replicas.CheckRoom(q.GetUploadBytes()); err != nil {
+			return err
+		}
+		if err := b.blobs.checkOwed(task.Module, bytes); err != nil {
+			return err
+		}
+		return b.checkQuota(ctx, caller, bytes)
+	})
+	if err != nil {
+		return refusal(err)
+	}
+	return b.checkDisks(ctx, bytes, !task.Plan.IsZero())
+}
+
+// taskOfPlan returns a task without inputs for a Plan that a Brain has in service, or the zero one.
+func taskOfPlan(v *state.View, id abi.BrainID, plan []byte) worker.Task {
+	brain, _ := v.Brain(id)
+	for _, version := range brain.InService() {
+		for _, x := range version.Variants {
+			if slices.Equal(x.Plan[:], plan) {
+				return worker.Task{Module: version.Module, Args: x.Args, Program: x.Program, Plan: x.Plan}
+			}
+		}
+	}
+	return worker.Task{}
+}
+
+// checkDisks returns an error if too few live nodes have room for the copies of some bytes. With
+// mined, a miner must be among them, unless workers can run the task.
+func (c *base) checkDisks(ctx context.Context, bytes int64, mined bool) error {
+	if c.pulse == nil {
+		return nil
+	}
+
+	found, err := c.pulse.CountRoom(ctx, bytes)
+	if err != nil {
+		return refusal(err)
+	}
+
+	return refusal(c.Raft.ReadStale(func(v *state.View) error {
+		if copies := min(v.CopiesWanted(nil), found.Nodes); found.NodesWithRoom < copies {
+			return api.Refuse(api.DiskFull, "", "%d of the %d live nodes are full, and a blob needs %d "+
+				"copies", found.Nodes-found.NodesWithRoom, found.Nodes, copies)
+		}
+		if mined && found.Miners > 0 && found.MinersWithRoom == 0 && len(v.Pools()) == 0 {
+			return api.Refuse(api.DiskFull, "", "every node that runs tasks is full")
+		}
+		return nil
+	}))
+}
+
+// publishRefusal is refusal for an error from publishing an upload. If full disks have caused too
+// few copies, it says so, because the client would otherwise wait for the end of an outage.
+func (c *base) publishRefusal(ctx context.Context, err error, bytes int64) error {
+	if errors.Is(err, replica.ErrCopies) {
+		if full := c.checkDisks(ctx, bytes, false); full != nil {
+			return full
+		}
+	}
+	return refusal(err)
+}
+
+// storageUses returns an account's use of its quota, and for an admin that of the fullest others.
+func storageUses(v *state.View, caller abi.Address) (uses []*cerberusv1.StorageUse) {
+	owners := []abi.Address{caller}
+	if v.May(caller, state.RoleAdmin) {
+		isCaller := func(a abi.Address) bool { return a == caller }
+		owners = append(owners, slices.DeleteFunc(v.FullestOwners(fullestListed), isCaller)...)
+	}
+
+	for _, owner := range owners {
+		uses = append(uses, &cerberusv1.StorageUse{
+			Address: owner[:], Bytes: v.OwnedBytes(owner), BytesMax: v.Policy().BlobBytesPerOwnerMax,
+		})
+	}
+	return uses
+}
