@@ -447,10 +447,13 @@ func (b *Brain) measure(run func(*runtime.Module), room time.Duration) budget {
 		return math.MaxUint64, nil
 	}).Observed(func(r runtime.Report) { ended = work.Spent(r.Gas) }))
 
+	// Like the runs of a series, these do not yield, which would cost as much as a short run.
+	supervised := b.sandbox.Supervised(func(uint64) (uint64, error) { return math.MaxUint64, nil })
+
 	var gas, worked uint64
 	again, runs := b.client.conn.Effort(), time.Duration(0)
 	for ; runs < againRuns && worked < againGas; runs++ {
-		run(b.sandbox.Observed(func(r runtime.Report) {
+		run(supervised.Observed(func(r runtime.Report) {
 			gas = r.Gas
 			worked += workOf(r, min(gas, initGas), false)
 		}))
