@@ -105,9 +105,9 @@ func (c *Client) ExportBundle(
 func (c *Client) fullPack(
 	ctx context.Context, raw []byte, st *attest.Statement, blobs [][]byte,
 ) (*Pack, error) {
-	key, err := c.conn.Cached(ctx, st.Setup, SetupBytesMax)
+	key, err := c.fetchSetup(ctx, st.Setup, SetupBytesMax)
 	if err != nil {
-		return nil, base.WrapRPC("download verifying key", err)
+		return nil, err
 	}
 
 	p := &Pack{Bundle: raw, blobs: make(map[abi.Digest][]byte, len(blobs)+1)}
