@@ -79,6 +79,14 @@ func (a *aheadRows) wasAsked(b *Brain, row int) bool {
 	return a.asked[b.aheadKey(row)]
 }
 
+func (a *aheadRows) hasReply(b *Brain, row int) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	_, found := a.replies[b.aheadKey(row)]
+	return found
+}
+
 func (a *aheadRows) count() int {
 	if a == nil {
 		return 0

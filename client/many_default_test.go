@@ -176,6 +176,26 @@ func TestAskRowSharesByDefault(t *testing.T) {
 	calls.Wait()
 }
 
+func TestSecondPassOverATableSharesTasks(t *testing.T) {
+	t.Parallel()
+	node, _ := spiedNode(t, lengths(t))
+	b := newUser(t, node.URL).open(t, "lengths")
+	table := orPanic(b.ReadRows(strings.NewReader("text\na\naa\naaa\n"), client.RowOptions{}))
+
+	tasks := make(map[string]bool)
+	for range 2 {
+		for row := range table.List {
+			r := orPanic(b.AskRow(t.Context(), table, row))
+			checkLength(t, r, row+1)
+			tasks[r.Task] = true
+		}
+	}
+
+	if len(tasks) != 2 {
+		t.Errorf("two passes took %d tasks", len(tasks))
+	}
+}
+
 func TestNextTaskIsSentWhileOneRuns(t *testing.T) {
 	t.Parallel()
 	r := newLimitRig(t, 0.3)

@@ -34,7 +34,7 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 }
 
 func (b *Brain) askRow(ctx context.Context, table *Rows, i int) (_ *Result, err error) {
-	if !table.together && b.rowSharing(table) == shareNever {
+	if !table.together && !b.sharesRow(ctx, table, i) {
 		return b.Ask(ctx, table.List[i].Request)
 	}
 
@@ -52,6 +52,20 @@ func (b *Brain) askRow(ctx context.Context, table *Rows, i int) (_ *Result, err 
 		reply, _ = table.ahead.take(b, table, i)
 	}
 	return reply.result, reply.err
+}
+
+// sharesRow reports whether a row's task has room for others. Otherwise concurrent calls need not
+// take turns, and [Brain.Ask] reports any error.
+func (b *Brain) sharesRow(ctx context.Context, table *Rows, i int) bool {
+	if b.rowSharing(table) == shareNever {
+		return false
+	}
+	if table.ahead.hasReply(b, i) {
+		return true
+	}
+
+	places, err := b.StreamPlaces(ctx, table.Stream(), table.List[i].Request)
+	return err == nil && places > 1
 }
 
 // rowSharing returns the sharing of [Brain.AskRow]. A table that the caller has made has no cache.
@@ -164,8 +178,8 @@ func (b *Brain) StreamTasks(ctx context.Context, table Stream) (int, error) {
 	return tasks, nil
 }
 
-// alike returns row i and the later valid rows that have the same public arguments and were never
-// asked, up to a limit.
+// alike returns row i and the later valid rows that have the same public arguments and still need
+// an answer, up to a limit.
 func (b *Brain) alike(
 	table *Rows, i, most int,
 ) (rows []int, requests []*hostcall.Request, err error) {
@@ -174,10 +188,15 @@ func (b *Brain) alike(
 		return nil, nil, err
 	}
 
+	answered := table.ahead.wasAsked
+	if answered(b, i) { // The caller has begun another pass over the table.
+		answered = table.ahead.hasReply
+	}
+
 	rows, requests = []int{i}, []*hostcall.Request{first}
 	for k := i + 1; k < len(table.List) && len(rows) < most; k++ {
 		row := table.List[k]
-		if row.Err != nil || table.ahead.wasAsked(b, k) {
+		if row.Err != nil || answered(b, k) {
 			continue
 		}
 		if request, own, err := b.parseRow(row); err == nil && own.Equal(args) {

@@ -61,9 +61,11 @@ func (l *lane) endLimit(now time.Time, w *waiter) limit {
 	return limit{w.arrived.Add(patience), ErrOverloaded}
 }
 
-// mayHangUp reports whether a call in the window can lose its worth at an unknown time.
+// mayHangUp reports whether a call in the window can lose its worth at an unknown time. The
+// patience of short calls says nothing about a large one.
 func (w *waiter) mayHangUp() bool {
-	return w.adaptive && w.caller.canWithdraw() && !w.caller.hasDeadline()
+	isShort := len(w.rows) <= client.FailoverRowsMax
+	return w.adaptive && isShort && w.caller.canWithdraw() && !w.caller.hasDeadline()
 }
 
 // desert notes that the caller of a running call has left. It cancels the batch if no caller needs
