@@ -72,7 +72,8 @@ func TestDoctorFullQuota(t *testing.T) {
 	user.Upload(cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, make([]byte, 1e6))
 
 	p.must("cluster", "policy", "--blob-bytes-per-owner-max", "1100000")
-	p.sick(exitFailure, "quota: "+user.Key.Address().String()+" stores 1.0 MB of its quota of 1.1 MB; "+
+	// It is another account's, so doctor only warns.
+	p.sick(0, "quota: "+user.Key.Address().String()+" stores 1.0 MB of its quota of 1.1 MB; "+
 		"tasks.*--blob-bytes-per-owner-max.*--task-retention")
 }
 
