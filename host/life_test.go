@@ -372,7 +372,5 @@ func TestChoresDropWhatIsOld(t *testing.T) {
 	})
 	want(t, "pruned", ask(second), api.UnknownTask, "id")
 	c.Download(installed.GetModuleDigest())
-	if gone(task.GetKeySet()) {
-		t.Error("the key set went with the task")
-	}
+	await("the key set outlives its task", func() bool { return gone(task.GetKeySet()) })
 }
