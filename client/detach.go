@@ -139,8 +139,9 @@ func (c *Client) submitted(id abi.TaskID) (*Receipt, error) {
 
 // Result waits for the result of a question that [Brain.Submit] sent, and decrypts it. It first
 // verifies the proof or reruns the task, unless the question was sent under the key of [AttestNone]
-// and [AttestLater]. Result may be called repeatedly, but the cluster may discard an answer without
-// a proof soon after its first delivery. Use [Client.OpenTask] to get the Brain.
+// and [AttestLater]. Result may be called repeatedly, but five minutes after the first delivery a
+// cluster may discard the answer and its proof; below level 9 it may do so at once. Use
+// [Client.OpenTask] to get the Brain.
 func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error) {
 	c := b.client
 	defer c.conn.Closing(ctx, &err)

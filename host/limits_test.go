@@ -223,6 +223,7 @@ func stateLimits() []limit {
 		{"deadline for such a proof", state.PromiseMS * time.Millisecond},
 		{"unfetched results that are retained even when the cluster is full", state.UnfetchedMax},
 		{"such results per client", state.UnfetchedPerClientMax},
+		{"paid, unconfirmed results at which a client gets no priced task", state.PaidUnconfirmedMax},
 		{"replicas of a blob before a task may use it (minimum)", state.BlobCopiesDefault},
 		{"nodes recorded as holders of one blob", state.HoldersMax},
 		{"regions of a blob or task", state.RegionsMax},

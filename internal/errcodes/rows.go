@@ -198,8 +198,8 @@ func tasks() []Row {
 		},
 		{
 			65, "client_quota", ResourceExhausted,
-			"The client has too many open tasks.",
-			"Wait until some of your tasks have ended.",
+			"The client has too many open tasks, or too many paid answers that it has not confirmed.",
+			"Wait until some of your tasks have ended, or remove paid ones with `cerberus tasks rm`.",
 		},
 		{
 			66, "queue_full", ResourceExhausted,

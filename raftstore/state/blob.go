@@ -138,17 +138,33 @@ func (c *call) parseBlob(m *raftlogv1.CommitBlob) (Blob, *Error) {
 
 // worksFor reports whether the signer runs a task of a client, or owes its proof: its outputs
 // are the client's.
-func (c *call) worksFor(client abi.Address) bool {
-	return slices.ContainsFunc(c.leases[c.signer], func(r taskRef) bool {
-		return c.tasks[r.id].Client == client
-	})
+func (c *call) worksFor(client abi.Address) bool { return c.leasesFor(client) > 0 }
+
+// leasesFor counts the tasks of a client that the signer runs or has yet to prove.
+func (c *call) leasesFor(client abi.Address) (count uint64) {
+	for _, r := range c.leases[c.signer] {
+		if c.tasks[r.id].Client == client {
+			count++
+		}
+	}
+	return count
 }
 
-// owesProof reports whether a blob belongs to a proof that the signer makes for its owner. It may
-// exceed the quota, which had room for it when the task was admitted.
+// overshootBytesMax is how far one lease lets a node exceed its client's quota. It covers the
+// largest bundle and its key commitments.
+const overshootBytesMax = 1 << 30
+
+// owesProof reports whether a blob can belong to a proof that the signer makes for its owner. It
+// may exceed the quota, which had room for it when the task was admitted.
 func (c *call) owesProof(b *Blob) bool {
-	return c.level >= level.BoundedStorage && b.Kinds == 1<<BlobBundle && c.signer != b.Owner &&
-		c.worksFor(b.Owner)
+	if c.level < level.BoundedStorage || b.Kinds != 1<<BlobBundle || b.ExpiresMS == 0 ||
+		c.signer == b.Owner {
+		return false
+	}
+
+	total := c.owned[b.Owner] + b.SizeBytes
+	overshoot := total - min(total, c.policy.BlobBytesPerOwnerMax)
+	return overshoot <= c.leasesFor(b.Owner)*overshootBytesMax
 }
 
 // prolongs reports whether the signer is a node and the blob already exists. The blob then keeps

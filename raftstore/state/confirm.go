@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -22,8 +23,13 @@ func (c *call) confirmTasks(m *raftlogv1.ConfirmTasks) *Error {
 			continue
 		}
 		c.countUnfetched(old, -1)
+		c.countPaid(old, -1)
+
 		t := *old
 		t.Confirmed = true
+		if c.level >= level.BoundedStorage {
+			t.ConfirmedMS = c.nowMS
+		}
 		t.ProofReleased = m.GetReleaseProofs() && t.Attestation.OfProof()
 		c.tasks[t.ID] = &t
 		c.resp.Count++
@@ -47,6 +53,31 @@ func (s *State) countUnfetched(t *Task, delta int) {
 func (c *call) mayAwait(client abi.Address) bool {
 	return int(c.unfetchedTotal) < c.share(client, UnfetchedMax) &&
 		c.unfetched[client] < UnfetchedPerClientMax
+}
+
+// paidUnconfirmed reports whether a task's price was not refunded, and its client may lack the
+// answer.
+func (t *Task) paidUnconfirmed() bool {
+	return t.Charge.Price > 0 && !t.Confirmed && !t.Open() && t.earned()
+}
+
+// countPaid adds delta to a client's count of paid and unconfirmed answers, if the task has one.
+func (s *State) countPaid(t *Task, delta int) {
+	if t != nil && t.paidUnconfirmed() {
+		addCount(s.paidUnconfirmed, t.Client, delta)
+	}
+}
+
+// checkPaidUnconfirmed refuses a priced task of a client that has too many paid answers waiting.
+// They cannot be pruned, so they would fill the task table for all clients.
+func (c *call) checkPaidUnconfirmed(t *Task) *Error {
+	count := c.paidUnconfirmed[t.Client]
+	if c.level < level.BoundedStorage || c.priceOf(t.Brain) == 0 || count < PaidUnconfirmedMax {
+		return nil
+	}
+	return refuse(CodeClientQuota, "client", "%d paid answers of %s are unconfirmed, the limit "+
+		"is %d: remove some with `cerberus tasks rm`, or wait until their retention ends", count,
+		t.Client, PaidUnconfirmedMax)
 }
 
 // PruneScope selects the tasks to prune; the numbers are those of raftlog.v1.PruneScope.

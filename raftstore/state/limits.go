@@ -78,6 +78,9 @@ const (
 	UnfetchedMax = TasksMax / 4
 	// UnfetchedPerClientMax bounds those of one client.
 	UnfetchedPerClientMax = 1 << 12
+	// PaidUnconfirmedMax is the number of paid and unconfirmed answers at which a client gets no more
+	// priced tasks. Releases up to 0.8.0 confirm no proven answer, so it must last for a retention.
+	PaidUnconfirmedMax = TasksMax / 8
 	// RequestsMax bounds the remembered requests.
 	RequestsMax = 1 << 20
 	// ConductsMax bounds the addresses with a record as miner or validator. Further addresses are

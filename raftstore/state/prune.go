@@ -32,7 +32,7 @@ func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 			break
 		}
 		t := c.tasks[r.id]
-		if t.Open() || c.nowMS < c.proofKeptUntilMS(t) || !selected(t) {
+		if c.protected(t, c.nowMS) || !selected(t) {
 			kept = append(kept, r)
 			continue
 		}
@@ -111,6 +111,7 @@ func (c *call) removeTask(m *raftlogv1.RemoveTask) *Error {
 func (c *call) dropTask(t *Task, forget bool) {
 	delete(c.tasks, t.ID)
 	c.countUnfetched(t, -1)
+	c.countPaid(t, -1)
 	delete(c.keys, taskKey{t.Client, t.IdempotencyKey})
 	c.referTask(t, -1)
 	c.emit(Event{Kind: EventTaskPruned, Task: t.ID, Brain: t.Brain})

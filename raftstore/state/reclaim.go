@@ -9,7 +9,8 @@ import (
 
 const (
 	// ProofKeptMS is how long a proof stays after it was made, however short of space the cluster is,
-	// unless its client releases it. A busy server's disks must hold the proofs of this time.
+	// unless its client releases it. A busy server's disks must hold the proofs of this time. A
+	// detached or priced task also stays this long after its confirmation.
 	ProofKeptMS = 5 * 60 * 1000
 	// UnconfirmedKeptMS is how long a free answer waits for a confirmation when space is short. Its
 	// client may have vanished, or be a release that confirms no proof.
@@ -35,13 +36,34 @@ func (s *State) proofKeptUntilMS(t *Task) int64 {
 	if s.level < level.BoundedStorage || !a.OfProof() || a.Bundle.IsZero() || t.ProofReleased {
 		return 0
 	}
-	return a.ProvedMS + ProofKeptMS
+
+	// The client does not know when a deferred proof is made. A priced task has no record of that
+	// wish, and its client confirms it only if it is detached.
+	keptMS := int64(ProofKeptMS)
+	if t.ProofLater || t.Detached && t.Charge.Price > 0 {
+		keptMS = UnconfirmedKeptMS
+	}
+	return max(a.ProvedMS+keptMS, t.answerKeptUntilMS())
+}
+
+// answerKeptUntilMS returns the log time before which a confirmed answer can be fetched again, or
+// 0. A client confirms before it decrypts, and may be interrupted before it has saved the answer.
+func (t *Task) answerKeptUntilMS() int64 {
+	if t.ConfirmedMS == 0 || !t.Detached && t.Charge.Price == 0 {
+		return 0
+	}
+	return t.ConfirmedMS + ProofKeptMS
+}
+
+// protected reports whether no pruning may take a task yet.
+func (s *State) protected(t *Task, nowMS int64) bool {
+	return t.Open() || nowMS < max(s.proofKeptUntilMS(t), t.answerKeptUntilMS())
 }
 
 // spent reports whether a task is closed, and its client has all that it can expect from it.
 func (s *State) spent(t *Task, nowMS int64) bool {
 	switch {
-	case t.Open() || nowMS < s.proofKeptUntilMS(t):
+	case s.protected(t, nowMS):
 		return false
 	case t.Confirmed || t.Cancelled():
 		return true
@@ -52,21 +74,20 @@ func (s *State) spent(t *Task, nowMS int64) bool {
 
 // unclaimed reports whether a free answer has waited for its confirmation for too long.
 func (s *State) unclaimed(t *Task, nowMS int64) bool {
-	return !t.Open() && !s.awaited(t) && nowMS-t.closedMS() >= UnconfirmedKeptMS
+	return !s.protected(t, nowMS) && !s.awaited(t) && nowMS-t.closedMS() >= UnconfirmedKeptMS
 }
 
 // awaited reports whether an answer stays for the whole retention, because its client has paid for
 // it or will come back for it.
 func (s *State) awaited(t *Task) bool {
-	paid := s.level >= level.BoundedStorage && t.Charge.Price > 0 && t.State == TaskDone
-	return t.awaitsClient() || paid && !t.Confirmed
+	return t.awaitsClient() || s.level >= level.BoundedStorage && t.paidUnconfirmed()
 }
 
 // retireKeySet lets a small key set expire soon, unless a task names it. A client that still uses
 // it prolongs its life with the next upload.
 func (c *call) retireKeySet(d abi.Digest) {
 	old, ok := c.blobs[d]
-	if !ok || c.refs[d].all > 0 || old.Kinds != 1<<BlobKeySet || old.SizeBytes > SmallKeySetBytesMax {
+	if !ok || c.refs[d].all > 0 || !old.smallKeySet() {
 		return
 	}
 
@@ -133,15 +154,14 @@ func (v *View) Reclaim(short Shortage, nowMS int64) (r Reclaimable) {
 	short = Shortage{maps.Clone(short.Nodes), maps.Clone(short.Owners)}
 
 	for d, b := range s.blobs {
-		if b.ExpiresMS == 0 || s.refs[d].all > 0 {
+		if !s.unneeded(b, nowMS) {
 			continue
 		}
 
-		orphan := b.Kinds == 1<<BlobCiphertext && nowMS-b.CommittedMS >= UnconfirmedKeptMS
 		switch {
 		case b.ExpiresMS <= nowMS:
 			r.Expired = short.relieve(b, int64(b.SizeBytes)) || r.Expired
-		case orphan && len(r.Orphans) < BatchMax && short.relieve(b, int64(b.SizeBytes)):
+		case len(r.Orphans) < BatchMax && short.relieve(b, int64(b.SizeBytes)):
 			r.Orphans = append(r.Orphans, d)
 		}
 	}
@@ -157,6 +177,54 @@ func (v *View) Reclaim(short Shortage, nowMS int64) (r Reclaimable) {
 		}
 	}
 	return r
+}
+
+// CanReclaim reports whether all that may go would end a shortage, in however many batches.
+func (v *View) CanReclaim(short Shortage, nowMS int64) bool {
+	s := v.s
+	if short.IsZero() || s.level < level.BoundedStorage {
+		return short.IsZero()
+	}
+	short = Shortage{maps.Clone(short.Nodes), maps.Clone(short.Owners)}
+
+	for _, b := range s.blobs {
+		if s.unneeded(b, nowMS) {
+			short.relieve(b, int64(b.SizeBytes))
+		}
+	}
+
+	// A blob goes only with the last task that names it.
+	dropped := make(map[abi.Digest]int)
+	for _, ref := range s.order {
+		if short.IsZero() {
+			break
+		}
+
+		t := s.tasks[ref.id]
+		if !s.spent(t, nowMS) && !s.unclaimed(t, nowMS) {
+			continue
+		}
+
+		for _, d := range t.blobs() {
+			dropped[d]++
+			b := s.blobs[d]
+			last := b != nil && !b.revoked && dropped[d] == int(s.refs[d].all)
+			if last && (b.Kinds.OfOneTask() || b.smallKeySet()) {
+				short.relieve(b, int64(b.SizeBytes))
+			}
+		}
+	}
+	return short.IsZero()
+}
+
+// unneeded reports whether no task names a blob, and it has expired or is an old input.
+func (s *State) unneeded(b *Blob, nowMS int64) bool {
+	orphan := b.Kinds == 1<<BlobCiphertext && nowMS-b.CommittedMS >= UnconfirmedKeptMS
+	return b.ExpiresMS != 0 && s.refs[b.Digest].all == 0 && (b.ExpiresMS <= nowMS || orphan)
+}
+
+func (b *Blob) smallKeySet() bool {
+	return b.Kinds == 1<<BlobKeySet && b.SizeBytes <= SmallKeySetBytesMax
 }
 
 func (s *State) onlyUnclaimed(t *Task, nowMS int64) bool {

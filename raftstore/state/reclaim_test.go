@@ -114,6 +114,98 @@ func TestPruningLosesNoPaidAnswer(t *testing.T) {
 	}
 }
 
+// A client that is interrupted after its confirmation can fetch the answer again.
+func TestAnswerOutlivesALateConfirmation(t *testing.T) {
+	for more, priced := range map[string]bool{"detached=yes": false, "": true} {
+		x := newBounded(t, priced, "")
+		x.settled("t", more)
+
+		x.nowMS += 2 * UnconfirmedKeptMS
+		x.must("confirm by=Dora tasks=t")
+		until := x.s.View().ProofKeptUntilMS(x.s.tasks[abi.TaskID(x.digest("t"))])
+		if until < x.nowMS+ProofKeptMS {
+			t.Fatalf("at %d, the proof is promised until %d", x.nowMS, until)
+		}
+
+		x.nowMS = until - 1
+		x.restore()
+		x.must(fmt.Sprintf("prune by=N0 forget=yes before=%d", x.nowMS))
+		x.wantPruned("t", "")
+
+		x.nowMS = until
+		x.wantPruned("t", "t")
+	}
+}
+
+func TestDeferredProofOutlivesItsConfirmation(t *testing.T) {
+	for _, priced := range []bool{false, true} {
+		x := newBounded(t, priced, "")
+		x.must(x.ask("t", "") + " detached=yes later=yes")
+		x.result("t", "M1")
+		x.must("confirm by=Dora tasks=t")
+
+		if !priced {
+			x.must("lease by=M1 task=t promise=yes")
+		}
+		x.must("blob by=M1 name=proof-t kind=bundle holders=M1")
+		x.must("attest by=M1 task=t bundle=proof-t")
+		x.settle("t")
+
+		task := x.s.tasks[abi.TaskID(x.digest("t"))]
+		until := task.Attestation.ProvedMS + UnconfirmedKeptMS
+		if stated := x.s.View().ProofKeptUntilMS(task); stated != until {
+			t.Errorf("the proof is promised until %d, want %d", stated, until)
+		}
+
+		x.nowMS = until - 1
+		x.wantPruned("t", "")
+
+		x.nowMS = until
+		x.wantPruned("t", "t")
+	}
+}
+
+func TestRefundedAnswerIsNotKeptAsPaid(t *testing.T) {
+	x := newBounded(t, true, "")
+	x.must(x.ask("t", ""))
+	x.result("t", "M1")
+
+	// No node makes the proof.
+	for range 2 {
+		x.nowMS += 48 * UnconfirmedKeptMS
+		x.must("expire-leases by=N0")
+	}
+
+	if task := x.s.tasks[abi.TaskID(x.digest("t"))]; task.Open() || task.earned() {
+		t.Fatalf("the task is not refunded: %+v", task)
+	}
+
+	x.nowMS += UnconfirmedKeptMS
+	x.wantPruned("t", "t")
+}
+
+func TestPaidAnswersOfOneClientAreBounded(t *testing.T) {
+	x := newBounded(t, true, "")
+	x.settled("confirmed", "")
+	x.settled("removed", "")
+	x.restore()
+
+	// The script would notice a count that its tasks do not explain.
+	x.quick = true
+	x.s.paidUnconfirmed[x.who("Dora")] += PaidUnconfirmedMax - 2
+
+	x.refused(x.ask("first", ""), CodeClientQuota)
+	x.must("confirm by=Dora tasks=confirmed")
+	x.settled("first", "")
+
+	x.refused(x.ask("second", ""), CodeClientQuota)
+	x.must("remove by=Dora task=removed")
+	x.settled("second", "")
+
+	x.must("price by=Bob brain=1 price=0")
+	x.must(x.ask("free", ""))
+}
+
 func TestReclaimTakesOnlyWhatHelps(t *testing.T) {
 	x := newBounded(t, false, "")
 	for _, task := range []string{"first", "second", "third"} {
@@ -194,7 +286,11 @@ func TestOnlyAnOwedProofExceedsTheQuota(t *testing.T) {
 
 	x.refused("blob by=N0 owner=Dora name=b kind=bundle size=100 holders=N0", CodeBlobQuota)
 	x.refused("blob by=M1 owner=Dora name=b kind=ciphertext size=100 holders=M1", CodeBlobQuota)
-	x.must("blob by=M1 owner=Dora name=b kind=bundle size=100 holders=M1")
+	x.refused("blob by=M1 owner=Dora name=b kind=bundle size=100 holders=M1", CodeBlobQuota)
+
+	const bundle = "blob by=M1 owner=Dora kind=bundle holders=M1 expires=9000000 name=%s size=%d"
+	x.must(fmt.Sprintf(bundle, "first", overshootBytesMax))
+	x.refused(fmt.Sprintf(bundle, "second", 100), CodeBlobQuota)
 }
 
 // TestPromisedPaidProofStaysReadable: its node owns it, and its client may read it however many

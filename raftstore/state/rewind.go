@@ -68,6 +68,7 @@ func (s *State) rewindTasks(by shift) {
 		for _, ms := range []*int64{&t.SubmittedMS, &t.LeasedMS, &t.EndedMS, &a.ProvedMS, &a.EndedMS} {
 			by.past(ms)
 		}
+		by.past(&t.ConfirmedMS)
 		by.deadline(&t.Lease.DeadlineMS)
 		by.deadline(&a.Lease.DeadlineMS)
 		a.Verdicts = by.verdicts(a.Verdicts)

@@ -21,7 +21,7 @@ func (v *View) Surplus(scope PruneScope, closedBeforeMS int64, tasksMax, limit i
 		if found >= wanted || t.SubmittedMS >= closedBeforeMS {
 			break // log time does not run backwards, and neither does the order
 		}
-		if !t.Open() && t.closedMS() < closedBeforeMS && v.s.inScope(t, scope) {
+		if !v.s.protected(t, v.s.nowMS) && t.closedMS() < closedBeforeMS && v.s.inScope(t, scope) {
 			found++
 		}
 	}

@@ -411,8 +411,11 @@ func codeTask(c *coder, t *Task) {
 		c.boolean(&t.Detached)
 		c.boolean(&t.Confirmed)
 	}
-	if c.version >= snapshotClustered+level.BoundedStorage && t.Confirmed && t.Attestation.OfProof() {
-		c.boolean(&t.ProofReleased)
+	if c.version >= snapshotClustered+level.BoundedStorage && t.Confirmed {
+		c.time(&t.ConfirmedMS)
+		if t.Attestation.OfProof() {
+			c.boolean(&t.ProofReleased)
+		}
 	}
 }
 

@@ -80,6 +80,8 @@ type derived struct {
 	// unfetched counts each client's detached tasks whose answers it has not confirmed.
 	unfetched      map[abi.Address]uint32
 	unfetchedTotal uint32
+	// paidUnconfirmed counts each client's paid answers that it has not confirmed.
+	paidUnconfirmed map[abi.Address]uint32
 	// open counts the open tasks of a version, live those that a client waits for.
 	open map[versionKey]uint32
 	live map[abi.Address]uint32
@@ -159,7 +161,8 @@ func newDerived() derived {
 		places: map[string]uint32{}, judges: map[abi.Address]struct{}{},
 		taken: map[abi.Address]uint64{}, tree: &receipt.Tree{}, assigned: taskLists{},
 		promises: map[abi.Address]uint32{}, unfetched: map[abi.Address]uint32{},
-		sealSlots: map[abi.BrainID]string{}, studyIndexes: map[abi.Digest]*studyIndex{},
+		paidUnconfirmed: map[abi.Address]uint32{},
+		sealSlots:       map[abi.BrainID]string{}, studyIndexes: map[abi.Digest]*studyIndex{},
 	}
 }
 
@@ -233,6 +236,9 @@ func (s *State) rebuildTasks() {
 // place puts a task into the lists that its state asks for, and takes it out of the others.
 // old is the record that it replaces, nil if there is none.
 func (s *State) place(old, t *Task) {
+	s.countPaid(old, -1)
+	s.countPaid(t, 1)
+
 	s.queue.set(t, t.Leasable())
 	s.running.set(t, t.Executing())
 	s.proving.set(t, t.Attestation.Proving())

@@ -48,6 +48,9 @@ func (c *call) queueTask(t *Task, m *raftlogv1.SubmitTask) *Error {
 	if err := c.checkQuota(t.Client); err != nil {
 		return err
 	}
+	if err := c.checkPaidUnconfirmed(t); err != nil {
+		return err
+	}
 	if err := c.checkBudget(t); err != nil {
 		return err
 	}

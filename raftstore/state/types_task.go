@@ -162,6 +162,8 @@ type Task struct {
 	Detached, Confirmed bool
 	// ProofReleased is set if the client has confirmed the answer, and will not fetch the proof again.
 	ProofReleased bool
+	// ConfirmedMS is the log time of the confirmation; 0 if that came below level 9.
+	ConfirmedMS int64
 
 	State TaskState
 	// Attempts counts the leases so far, those for another proof included.
