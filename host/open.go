@@ -258,8 +258,9 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Submitted: func(d abi.Digest, known uint32) { n.miner.CommitKeys(d, known) },
 		Serving:   n.serving, Workers: workers,
 		Cores: n.cores.Cores(), MemoryBytes: n.opts.Config.MemoryBytes,
-		MakeRoom: func(ctx context.Context, owner abi.Address, bytes int64) {
-			n.chores.MakeRoom(ctx, owner, bytes)
+		MakeRoom: func(ctx context.Context, need catalog.Need) { n.chores.MakeRoom(ctx, need) },
+		CanMakeRoom: func(ctx context.Context, need catalog.Need) bool {
+			return n.chores.CanMakeRoom(ctx, need)
 		},
 	})
 	if err := errors.Join(n.openLanguage(metrics), n.openMember(metrics)); err != nil {

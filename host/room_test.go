@@ -116,6 +116,94 @@ func TestDeliveredAnswersMakeRoom(t *testing.T) {
 	}
 }
 
+// TestOnlyAnUploadThatGetsRoomPrunes: a stranger cannot have answers pruned by asking for room.
+func TestOnlyAnUploadThatGetsRoomPrunes(t *testing.T) {
+	t.Parallel()
+	const room = 256 << 20
+	n := hosttest.Start(t, time.Now, func(o *host.Options) {
+		o.FreeBytes = func() (int64, error) { return o.Config.DiskFloorBytes + room, nil }
+	})
+	r := newRegular(t, n, n.Install(1, hosttest.Square(t, "square")))
+	delivered := r.ask()
+	r.confirm(delivered)
+
+	stranger := n.Stranger()
+	probe := func(bytes int64) error {
+		req := &cerberusv1.GetAccountRequest{Room: &cerberusv1.RoomQuery{UploadBytes: bytes}}
+		_, err := stranger.Accounts.GetAccount(t.Context(), req)
+		return err
+	}
+	upload := func(bytes int64) error {
+		_, err := stranger.Blobs.StartUpload(t.Context(), &cerberusv1.StartUploadRequest{
+			Digest: make([]byte, 32), Bytes: bytes, Kind: cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT,
+		})
+		return err
+	}
+	setQuota := func(bytes uint64) {
+		policy := &cerberusv1.SetPolicyRequest{BlobBytesPerOwnerMax: &bytes}
+		if _, err := n.Admin.Nodes.SetPolicy(t.Context(), policy); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantKept := func(after string) {
+		t.Helper()
+		if r.gone(delivered) {
+			t.Fatalf("an answer went for %s", after)
+		}
+	}
+
+	setQuota(room)
+	want(t, "an upload beyond the quota", upload(room+1), api.BlobQuota, "")
+	wantKept("an upload beyond the quota")
+
+	setQuota(4 * room)
+	want(t, "an upload beyond the disk", upload(2*room), api.DiskFull, "")
+	want(t, "a probe beyond the disk", probe(1<<40), api.DiskFull, "")
+	wantKept("more than the disk holds")
+
+	if err := probe(room + 1); err != nil {
+		t.Errorf("a probe for an upload that would get room: %v", err)
+	}
+	wantKept("a probe")
+
+	_ = upload(room + 1) // This disk does not count what is freed.
+	if !r.gone(delivered) {
+		t.Error("the answer stays although an upload needs its room")
+	}
+}
+
+// TestDeliveredAnswersMakeRoomForOpenTasks: the disk keeps its headroom, but the results of the
+// queued tasks would exceed it.
+func TestDeliveredAnswersMakeRoomForOpenTasks(t *testing.T) {
+	t.Parallel()
+	var held atomic.Bool
+	g := newGate()
+	defer g.release()
+
+	hold := func(ctx context.Context) error {
+		if held.Load() {
+			return g.wait(ctx)
+		}
+		return nil
+	}
+	n := hosttest.Start(t, time.Now, gated(hold, func(o *host.Options) {
+		o.Config.BlobBytesMax = 2 << 20
+	}))
+	r := newRegular(t, n, n.Install(1, hosttest.Square(t, "square")))
+	delivered := r.ask()
+	r.confirm(delivered)
+
+	held.Store(true)
+	submit(t, r.Client, r.Submission(1, r.version, r.keys))
+	if r.gone(delivered) {
+		t.Fatal("the disk is too small for this test")
+	}
+
+	for !r.gone(delivered) {
+		submit(t, r.Client, r.Request(1, r.version, r.keys))
+	}
+}
+
 // TestKeySetInUseSurvivesItsTasks: its last task is pruned between the upload and the submission of
 // the next question, and the next upload ends the countdown that began then.
 func TestKeySetInUseSurvivesItsTasks(t *testing.T) {

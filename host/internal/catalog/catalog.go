@@ -34,6 +34,16 @@ type Catalog struct {
 	Retention time.Duration
 }
 
+// A Need is the room that an owner's call takes.
+type Need struct {
+	Owner abi.Address
+	// QuotaBytes count against the owner's quota.
+	QuotaBytes int64
+	// UploadBytes must fit on this node above its floor. OwedBytes may use half of the floor: they are
+	// the results and proofs of a new task, and the node's share of those of open tasks.
+	UploadBytes, OwedBytes int64
+}
+
 // Life returns when a blob may be forgotten if nothing refers to it, counted from a time in
 // milliseconds; 0 means never.
 func (c *Catalog) Life(k state.BlobKind, size, fromMS int64) int64 {
@@ -41,7 +51,7 @@ func (c *Catalog) Life(k state.BlobKind, size, fromMS int64) int64 {
 	case state.BlobCiphertext:
 		return fromMS + c.Retention.Milliseconds()
 	case state.BlobBundle: // No task refers to key commitments, which must outlast their proofs.
-		return fromMS + max(c.Retention.Milliseconds(), 2*state.ProofKeptMS)
+		return fromMS + max(c.Retention.Milliseconds(), state.UnconfirmedKeptMS) + 2*state.ProofKeptMS
 	case state.BlobKeySet:
 		if size <= state.SmallKeySetBytesMax {
 			return fromMS + smallKeySetLife.Milliseconds()

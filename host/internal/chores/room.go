@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/internal/catalog"
 	"github.com/cerberus-host/cerberus/host/internal/logbook"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -76,31 +77,31 @@ func (c *Chores) dropLeftovers(ctx context.Context) {
 	}
 }
 
-// MakeRoom frees bytes for an owner on this node now, for work that would be refused otherwise. A
-// node that does not vote cannot prune, and relies on the leader's headroom.
-func (c *Chores) MakeRoom(ctx context.Context, owner abi.Address, bytes int64) {
+// MakeRoom frees bytes on this node now, for work that would be refused otherwise. It prunes
+// nothing unless that can meet the need. A node that does not vote cannot prune, and relies on the
+// leader's headroom.
+func (c *Chores) MakeRoom(ctx context.Context, need catalog.Need) {
 	// Each call reads all blobs and tasks, and a burst must not prune once for each of its calls.
 	if c.making.LockContext(ctx) != nil {
 		return
 	}
 	defer c.making.Unlock()
 
-	c.Store.DropIdle(owner, uploadIdleMax)
+	c.Store.DropIdle(need.Owner, uploadIdleMax)
+	if !c.canMeet(need) {
+		return
+	}
 
 	short := state.Shortage{Nodes: map[abi.Address]int64{}, Owners: map[abi.Address]int64{}}
-	if own := c.roomWanted(bytes); own > 0 {
+	if own := c.roomWanted(max(need.UploadBytes, need.OwedBytes)); own > 0 {
 		short.Nodes[c.Self()] = own
 	}
-	wanted := bytes + c.Store.UploadBytesOf(owner)
+	wanted := need.QuotaBytes + c.Store.UploadBytesOf(need.Owner)
 
 	pruned := c.reclaim(ctx, func(v *state.View) state.Shortage {
-		if self, _ := v.Node(c.Self()); !self.Voter {
-			return state.Shortage{}
-		}
-
 		wanted += headroomOf(int64(v.Policy().BlobBytesPerOwnerMax))
-		if lacking := wanted - int64(v.BlobBytesLeft(owner)); lacking > 0 {
-			short.Owners[owner] = lacking
+		if lacking := wanted - int64(v.BlobBytesLeft(need.Owner)); lacking > 0 {
+			short.Owners[need.Owner] = lacking
 		}
 		return short
 	})
@@ -108,6 +109,52 @@ func (c *Chores) MakeRoom(ctx context.Context, owner abi.Address, bytes int64) {
 	if pruned && len(short.Nodes) > 0 {
 		c.deleteUnknown(ctx) // [Chores.Follow] would do so only after the caller's next attempt.
 	}
+}
+
+// CanMakeRoom reports whether [Chores.MakeRoom] could meet a need. It frees nothing.
+func (c *Chores) CanMakeRoom(ctx context.Context, need catalog.Need) bool {
+	if c.making.LockContext(ctx) != nil {
+		return false
+	}
+	defer c.making.Unlock()
+
+	return c.canMeet(need)
+}
+
+// canMeet reports whether a need would fit the disk and the quota after all possible pruning.
+// Otherwise any client could have the answers of all others pruned, by asking for too much.
+func (c *Chores) canMeet(need catalog.Need) (can bool) {
+	disk, err := c.Store.Stats()
+	if err != nil {
+		return false
+	}
+
+	onDisk := need.OwedBytes + disk.FloorBytes/2 - disk.FreeBytes
+	if need.UploadBytes > 0 {
+		onDisk = max(onDisk, need.UploadBytes+disk.FloorBytes-disk.FreeBytes)
+	}
+	if disk.BytesMax > 0 {
+		used := disk.Bytes + disk.UploadBytes
+		onDisk = max(onDisk, max(need.UploadBytes, need.OwedBytes)+used-disk.BytesMax)
+	}
+
+	var short state.Shortage
+	if lacking := onDisk - c.Replicas.ArchivedBytes(); lacking > 0 {
+		short.Nodes = map[abi.Address]int64{c.Self(): lacking}
+	}
+
+	inQuota := need.QuotaBytes + c.Store.UploadBytesOf(need.Owner)
+	nowMS := c.LogTime().UnixMilli()
+	err = c.Raft.ReadStale(func(v *state.View) error {
+		if lacking := inQuota - int64(v.BlobBytesLeft(need.Owner)); lacking > 0 {
+			short.Owners = map[abi.Address]int64{need.Owner: lacking}
+		}
+
+		self, _ := v.Node(c.Self())
+		can = self.Voter && v.CanReclaim(short, nowMS)
+		return nil
+	})
+	return err == nil && can
 }
 
 // reclaim has the log drop what ends a shortage, and reports whether there was any such thing.

@@ -32,8 +32,9 @@ type Blobs struct {
 	metrics *telemetry.Metrics
 	// uploaded, if not nil, is told of every key set that was uploaded.
 	uploaded func(abi.Digest)
-	// makeRoom is [Config.MakeRoom].
-	makeRoom func(context.Context, abi.Address, int64)
+	// makeRoom is [Config.MakeRoom], and canMakeRoom is [Config.CanMakeRoom].
+	makeRoom    func(context.Context, catalog.Need)
+	canMakeRoom func(context.Context, catalog.Need) bool
 	// backup is the latest backup that could not be stored.
 	backup memoryBackup
 }
@@ -84,7 +85,8 @@ func (b *Blobs) StartUpload(
 		return &cerberusv1.StartUploadResponse{Complete: true}, b.keep(ctx, known, up)
 	}
 	var progress blob.Progress
-	err = b.withRoom(ctx, up.Owner, up.Bytes, func() (err error) {
+	room := catalog.Need{Owner: up.Owner, QuotaBytes: up.Bytes, UploadBytes: up.Bytes}
+	err = b.withRoom(ctx, room, func() (err error) {
 		progress, err = b.startUpload(ctx, up)
 		return err
 	})
@@ -125,35 +127,31 @@ func (b *Blobs) startUpload(ctx context.Context, up blob.Upload) (blob.Progress,
 }
 
 // withRoom calls try. If a disk or a quota is full, it prunes delivered answers and calls it again.
-func (b *Blobs) withRoom(
-	ctx context.Context, owner abi.Address, bytes int64, try func() error,
-) error {
-	err := try()
-	if !errors.Is(err, blob.ErrDiskFull) && !errors.Is(err, blob.ErrQuota) &&
-		!errors.Is(err, &api.Error{Reason: api.BlobQuota}) {
+func (b *Blobs) withRoom(ctx context.Context, room catalog.Need, try func() error) error {
+	if err := try(); !lacksRoom(err) {
 		return err
 	}
 
-	b.makeRoom(ctx, owner, bytes)
+	b.makeRoom(ctx, room)
 	if err := b.read(ctx, func(*state.View) error { return nil }); err != nil {
 		return err // This node has yet to apply the pruning.
 	}
 	return try()
 }
 
-// checkOwed refuses a task if this node could not store its result and proof, of some bytes,
-// beside its share of those of the module's open tasks.
-func (b *Blobs) checkOwed(module abi.Digest, bytes int64) error {
-	var owed int64
-	err := b.Raft.ReadStale(func(v *state.View) error {
+func lacksRoom(err error) bool {
+	return errors.Is(err, blob.ErrDiskFull) || errors.Is(err, blob.ErrQuota) ||
+		errors.Is(err, &api.Error{Reason: api.BlobQuota})
+}
+
+// owedShare returns this node's share of what a module's open tasks will store, at some bytes each.
+func (b *Blobs) owedShare(module abi.Digest, bytes int64) (share int64, err error) {
+	err = b.Raft.ReadStale(func(v *state.View) error {
 		copies := int64(v.OpenTasksOf(module) * v.CopiesWanted(nil))
-		owed = bytes + bytes*copies/int64(max(1, v.Counts().Nodes))
+		share = bytes * copies / int64(max(1, v.Counts().Nodes))
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return b.catalog.Replicas.CheckOwed(owed)
+	return share, err
 }
 
 // there reports whether a committed blob can be read: the log may name this node as the only

@@ -7,14 +7,21 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/internal/catalog"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/replica"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// fullestListed is how many accounts' use of storage an admin is told.
-const fullestListed = 16
+const (
+	// fullestListed is how many accounts' use of storage an admin is told.
+	fullestListed = 16
+	// probedBytesMax bounds the upload for which a probe has answers pruned. It is the least headroom.
+	probedBytesMax = 64 << 20
+	// enclosedBytes is about the most that a submission encloses, which counts for each open task.
+	enclosedBytes = 1 << 20
+)
 
 // probeRoom refuses a query as its uploads and its task would be refused for lack of room.
 func (b *Tasks) probeRoom(ctx context.Context, caller api.Caller, q *cerberusv1.RoomQuery) error {
@@ -27,25 +34,53 @@ func (b *Tasks) probeRoom(ctx context.Context, caller api.Caller, q *cerberusv1.
 		return err
 	}
 
-	bytes := q.GetUploadBytes()
+	var stored int64
 	if !task.Plan.IsZero() {
-		stored, _ := b.worker.Room(ctx, task, q.GetProof()) // A full node may fail to load the Plan.
-		bytes += stored
+		stored, _ = b.worker.Room(ctx, task, q.GetProof()) // A full node may fail to load the Plan.
 	}
 
-	err = b.blobs.withRoom(ctx, caller.Address, bytes, func() error {
-		if err := b.blobs.catalog.Replicas.CheckRoom(q.GetUploadBytes()); err != nil {
-			return err
-		}
-		if err := b.blobs.checkOwed(task.Module, bytes); err != nil {
-			return err
-		}
-		return b.checkQuota(ctx, caller, bytes)
-	})
+	upload := min(max(0, q.GetUploadBytes()), state.BlobBytesMax)
+	share, err := b.blobs.owedShare(task.Module, stored+min(upload, enclosedBytes))
 	if err != nil {
 		return refusal(err)
 	}
-	return b.checkDisks(ctx, bytes, !task.Plan.IsZero())
+
+	needOf := func(upload int64) catalog.Need {
+		return catalog.Need{
+			Owner: caller.Address, QuotaBytes: upload + stored, UploadBytes: upload,
+			OwedBytes: upload + stored + share,
+		}
+	}
+	room := needOf(upload)
+
+	// A probe stores nothing. For a large upload it is enough that the upload itself would get room.
+	if upload > probedBytesMax {
+		err := b.checkNeed(ctx, caller, room)
+		switch {
+		case err == nil:
+			return b.checkDisks(ctx, room.QuotaBytes, !task.Plan.IsZero())
+		case !lacksRoom(err) || !b.blobs.canMakeRoom(ctx, room):
+			return refusal(err)
+		}
+		room = needOf(probedBytesMax)
+	}
+
+	err = b.blobs.withRoom(ctx, room, func() error { return b.checkNeed(ctx, caller, room) })
+	if err != nil {
+		return refusal(err)
+	}
+	return b.checkDisks(ctx, room.QuotaBytes, !task.Plan.IsZero())
+}
+
+// checkNeed refuses what does not fit on this node or in the caller's quota.
+func (b *Tasks) checkNeed(ctx context.Context, caller api.Caller, room catalog.Need) error {
+	if err := b.blobs.catalog.Replicas.CheckRoom(room.UploadBytes); err != nil {
+		return err
+	}
+	if err := b.blobs.catalog.Replicas.CheckOwed(room.OwedBytes); err != nil {
+		return err
+	}
+	return b.checkQuota(ctx, caller, room.QuotaBytes)
 }
 
 // taskOfPlan returns a task without inputs for a Plan that a Brain has in service, or the zero one.

@@ -52,7 +52,9 @@ type Config struct {
 	// Ready returns nil, or why the node takes no tasks now.
 	Ready func() error
 	// MakeRoom prunes delivered answers so that this node can store an owner's bytes.
-	MakeRoom func(ctx context.Context, owner abi.Address, bytes int64)
+	MakeRoom func(context.Context, catalog.Need)
+	// CanMakeRoom reports whether MakeRoom could meet a need.
+	CanMakeRoom func(context.Context, catalog.Need) bool
 	// Uploaded, if not nil, is told of every key set that was uploaded.
 	Uploaded func(abi.Digest)
 	// Submitted, if not nil, is told of the key set of every task that is submitted here and asks for
@@ -84,7 +86,7 @@ func New(cfg Config) *Service {
 	}
 	blobs := &Blobs{
 		base: f, store: cfg.Store, catalog: cfg.Catalog, metrics: cfg.Metrics, uploaded: cfg.Uploaded,
-		makeRoom: cfg.MakeRoom,
+		makeRoom: cfg.MakeRoom, canMakeRoom: cfg.CanMakeRoom,
 	}
 	tasks := &Tasks{
 		base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,

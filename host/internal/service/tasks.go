@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/internal/catalog"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/internal/level"
@@ -304,8 +305,15 @@ func (b *Tasks) haveRoom(
 	for _, data := range t.Enclosed {
 		room += int64(len(data.Data()))
 	}
-	return refusal(b.blobs.withRoom(ctx, caller.Address, room, func() error {
-		if err := b.blobs.checkOwed(t.Module, room); err != nil {
+
+	share, err := b.blobs.owedShare(t.Module, room)
+	if err != nil {
+		return refusal(err)
+	}
+
+	wanted := catalog.Need{Owner: caller.Address, QuotaBytes: room, OwedBytes: room + share}
+	return refusal(b.blobs.withRoom(ctx, wanted, func() error {
+		if err := b.blobs.catalog.Replicas.CheckOwed(wanted.OwedBytes); err != nil {
 			return err
 		}
 		return b.checkQuota(ctx, caller, room)
