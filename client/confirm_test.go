@@ -2,11 +2,14 @@ package client_test
 
 import (
 	"errors"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/hosttest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -134,5 +137,32 @@ func TestUncheckedOutputsAreNotConfirmed(t *testing.T) {
 	confirmed := u.wire.count(cerberusv1connect.TaskServiceConfirmTasksProcedure)
 	if !errors.Is(err, client.ErrVerification) || confirmed != 0 {
 		t.Errorf("%d confirmations, %v", confirmed, err)
+	}
+}
+
+// TestExpiredKeySetIsUploadedAgain: the cluster forgets it between its upload and the submission.
+func TestExpiredKeySetIsUploadedAgain(t *testing.T) {
+	node := hosttest.Start(t, time.Now, nil)
+	node.Install(1, lengths(t))
+	u := newUser(t, node.URL)
+	brain := openUnchecked(t, u, "lengths")
+
+	first := orPanic(brain.Ask(t.Context(), []byte("a")))
+	keySet := keySetOf(u, first.Task)
+	orPanic(u.RemoveTask(t.Context(), orPanic(abi.ParseTaskID(first.Task))))
+
+	var once sync.Once
+	u.wire.before = func(procedure string) {
+		if procedure == cerberusv1connect.TaskServiceSubmitTaskProcedure {
+			once.Do(func() { u.RevokeKeySet(t.Context(), keySet) })
+		}
+	}
+
+	second, err := brain.Ask(t.Context(), []byte("a"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if keySetOf(u, second.Task) != keySet || second.Bytes.Keys == 0 {
+		t.Errorf("the same keys were not uploaded again: %+v", second.Bytes)
 	}
 }

@@ -96,7 +96,7 @@ func (b *Brain) send(
 	}
 	uploaded()
 
-	task, err := b.submit(ctx, s, once, id)
+	task, err := b.submitWithKeys(ctx, s, once, id, &r.Bytes)
 	if err != nil {
 		refused := rejected(err)
 
@@ -109,6 +109,25 @@ func (b *Brain) send(
 		return nil, err
 	}
 	return task, nil
+}
+
+// submitWithKeys is [Brain.submit], and uploads the key set once more if the cluster lacks a blob.
+// A key set expires soon after its last task is pruned, which may be during the upload of inputs.
+func (b *Brain) submitWithKeys(
+	ctx context.Context, s *sending, once []byte, id abi.TaskID, sent *Bytes,
+) (*cerberusv1.Task, error) {
+	task, err := b.submit(ctx, s, once, id)
+	if s.keys.Set == nil || !base.RefusedFor(err, "unknown_blob") {
+		return task, err
+	}
+
+	var again Bytes
+	if _, err := b.uploadAll(ctx, b.client.conn.Blobs, s.keys, nil, &again); err != nil {
+		return nil, err
+	}
+	sent.Keys += again.Keys
+
+	return b.submit(ctx, s, once, id)
 }
 
 // submittedTask returns a task that was submitted earlier. A node cannot substitute another.
