@@ -78,6 +78,18 @@ func checkExportedBundle(t *testing.T, u *user, r *client.Result) {
 	}
 }
 
+// A bundle has the ciphertexts of its whole task, so a row's proof would pass on the other rows.
+func TestShareableRowsShareNoTaskByDefault(t *testing.T) {
+	u, shareable := openShareable(t, "linear", func(n *hosttest.Node) { installLinear(t, n) })
+	table := streamOf(linearRequests(0.5, 0.7, 1))
+
+	for brain, want := range map[*client.Brain]int{u.open(t, "linear"): 1, shareable: 3} {
+		if got := orPanic(brain.StreamTasks(t.Context(), table)); got != want {
+			t.Errorf("the table takes %d tasks, want %d", got, want)
+		}
+	}
+}
+
 func TestShareableLinearRows(t *testing.T) {
 	_, brain := openShareable(t, "linear", func(n *hosttest.Node) { installLinear(t, n) })
 	for _, reply := range askRounded(t, brain, linearRequests(0.5, 0.7, 1)).List {
