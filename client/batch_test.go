@@ -46,7 +46,6 @@ func TestBatch(t *testing.T) {
 			}
 		})
 	}
-	awaitMetric(t, node, "cerberus_key_sets_committed", asking)
 	awaitMetric(t, node, "cerberus_proofs_owed", asking)
 	close(all)
 	work.Wait()

@@ -28,8 +28,7 @@ func (s *comparisonCounter) Write(name string, data []byte) error {
 func TestKeyCommitmentsConcurrently(t *testing.T) {
 	node, store := provingNode(t), &comparisonCounter{Store: client.NewMemStore()}
 	u := newUserWith(t, node.URL, store, true)
-	ask(t, u, "square", "text")
-	awaitCommitted(t, node, 1)
+	commitKeys(t, node, u)
 	pack := export(t, u, ask(t, u, "square", "text").Task, true)
 	files, err := store.List("keycommitments")
 	if err != nil || len(files) != 1 {

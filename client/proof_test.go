@@ -165,10 +165,13 @@ func refuseForged(t *testing.T, u *user, full *client.Pack) {
 	}
 }
 
-// awaitCommitted waits until the node has committed to a number of key sets.
-func awaitCommitted(t *testing.T, node *hosttest.Node, n int) {
+// commitKeys asks until the node commits to its first key set.
+func commitKeys(t *testing.T, node *hosttest.Node, u *user) {
 	t.Helper()
-	awaitMetric(t, node, "cerberus_key_sets_committed", n)
+	for range 2 {
+		ask(t, u, "square", "text")
+	}
+	awaitMetric(t, node, "cerberus_key_sets_committed", 1)
 }
 
 // awaitMetric waits until the node shows a number.
@@ -200,8 +203,7 @@ func awaitMetric(t *testing.T, node *hosttest.Node, name string, n int) {
 func TestKeyCommitments(t *testing.T) {
 	node := provingNode(t)
 	u := newTrier(t, node.URL)
-	ask(t, u, "square", "text")
-	awaitCommitted(t, node, 1)
+	commitKeys(t, node, u)
 	r := ask(t, u, "square", "text")
 	full := export(t, u, r.Task, true)
 	v, err := u.Verify(t.Context(), full)
@@ -511,8 +513,7 @@ func falseWork(t *testing.T, by int64) lie {
 func TestForgedAttestations(t *testing.T) {
 	node := provingNode(t)
 	first := newTrier(t, node.URL)
-	ask(t, first, "square", "text")
-	awaitCommitted(t, node, 1)
+	commitKeys(t, node, first)
 	old, err := bundle.Parse(export(t, first, ask(t, first, "square", "text").Task, false).Bundle)
 	if err != nil {
 		t.Fatal(err)

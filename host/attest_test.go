@@ -263,7 +263,7 @@ func verifyBundle(t *testing.T, c *hosttest.Client, q *hosttest.Question,
 	return err
 }
 
-// TestKeySetsAreCommitted: the key set of a task is committed once, and from then on, also
+// TestKeySetsAreCommitted: a key set of two tasks is committed once, and from then on, also
 // after a restart, stands for itself in no proof; validator and client accept the commitments
 // only after they compared them.
 func TestKeySetsAreCommitted(t *testing.T) {
@@ -272,9 +272,11 @@ func TestKeySetsAreCommitted(t *testing.T) {
 	version := n.Install(1, hosttest.Square(t, "square"))
 	c := n.Stranger()
 	q, req := proofRequest(t, c, version)
-	first := c.Request(1, version, q)
-	first.Attestation, first.ProofVersion = req.GetAttestation(), req.GetProofVersion()
-	c.AwaitSettled(submit(t, c, first))
+	for range 2 {
+		early := c.Request(1, version, q)
+		early.Attestation, early.ProofVersion = req.GetAttestation(), req.GetProofVersion()
+		c.AwaitSettled(submit(t, c, early))
+	}
 	awaitMetric(t, n, "cerberus_key_sets_committed", "1")
 	again := func() *cerberusv1.Task {
 		t.Helper()

@@ -39,7 +39,9 @@ func newAskers(t *testing.T, before func(context.Context) error) (*hosttest.Node
 	a.question, _ = proofRequest(t, a.Client, a.version)
 
 	// Proofs with and without commitments to the keys would not share a batch.
-	a.AwaitSettled(a.ask(t, identity.Batched, false))
+	for range 2 {
+		a.AwaitSettled(a.ask(t, identity.Batched, false))
+	}
 	awaitMetric(t, n, "cerberus_key_sets_committed", "1")
 	prepared.Store(true)
 	return n, a

@@ -255,8 +255,7 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Book: n.book, Store: n.store, Catalog: records, Pulse: n.pulse, Registry: reg, Worker: w,
 		Shelf: n.shelf, Receipts: n.receipts,
 		Metrics: metrics, Version: n.opts.Version, Engines: n.engines.Names(), Ready: n.ready,
-		Submitted: func(d abi.Digest, known uint32) { n.miner.CommitKeys(d, known) },
-		Serving:   n.serving, Workers: workers,
+		Serving: n.serving, Workers: workers,
 		Cores: n.cores.Cores(), MemoryBytes: n.opts.Config.MemoryBytes,
 		MakeRoom: func(ctx context.Context, need catalog.Need) { n.chores.MakeRoom(ctx, need) },
 		CanMakeRoom: func(ctx context.Context, need catalog.Need) bool {

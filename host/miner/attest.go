@@ -321,6 +321,8 @@ func (a *attester) store(
 ) (digest abi.Digest, err error) {
 	if p.KeyCommitments != nil {
 		_, err = a.keep(ctx, p.KeyCommitments.Bytes(), t)
+	} else if commits := a.commits.Load(); commits != nil && !t.KeySet.IsZero() {
+		commits.noteProof(t.KeySet, a.version(t.ProofVersion))
 	}
 	if err == nil {
 		digest, err = a.keep(ctx, p.Bundle, t)

@@ -36,9 +36,9 @@ const (
 	versionMark = ".v"
 )
 
-// keyCommitter commits to the key sets of submitted tasks, one after the other on one core,
-// so that whoever verifies proofs under them need not touch their polynomials. A proof that
-// comes before its key set's commitments does without.
+// keyCommitter commits to the key sets of repeated proofs, one after the other on one core,
+// so that the verifiers of later proofs need not touch their polynomials. A proof that comes
+// before its key set's commitments does without.
 type keyCommitter struct {
 	*logbook.Book
 
@@ -52,7 +52,8 @@ type keyCommitter struct {
 	made atomic.Int64
 
 	mu sync.Mutex
-	// queue are the key sets to commit, seen those that were in it since the start.
+	// queue are the key sets to commit. seen has those of all proofs since the start, and whether they
+	// were queued.
 	queue []keysFor
 	seen  map[keysFor]bool
 }
@@ -79,17 +80,26 @@ func newKeyCommitter(
 	return k, nil
 }
 
-// want asks for commitments to a key set that is in the store.
-func (k *keyCommitter) want(d keysFor) {
+// noteProof records a proof without commitments to its key set, and queues the set at the second.
+// Committing can cost more than a proof, and a full task of a table is the only one of its key.
+func (k *keyCommitter) noteProof(set abi.Digest, v identity.Version) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.seen[d] || len(k.queue) >= commitQueueMax {
+
+	d := keysFor{set, identity.Version(v.Number())}
+	queued, repeated := k.seen[d]
+	if queued || len(k.queue) >= commitQueueMax {
 		return
 	}
 	if len(k.seen) >= 16*commitQueueMax {
 		clear(k.seen)
 	}
-	k.seen[d] = true
+
+	k.seen[d] = repeated
+	if !repeated {
+		return
+	}
+
 	k.queue = append(k.queue, d)
 	select {
 	case k.wake <- struct{}{}:
@@ -213,15 +223,13 @@ func readKeySet(r io.Reader, size int64, opening int) (*fhe.KeySet, error) {
 	return fhe.ReadKeySet(io.MultiReader(strings.NewReader(string(head)), r), params)
 }
 
-// find returns the commitments to a key set, and nil if there are none yet, which are asked
-// for then.
+// find returns the commitments to a key set, or nil if there are none yet.
 func (k *keyCommitter) find(
 	p *fhe.Params, set abi.Digest, v identity.Version,
 ) *keyset.Checked {
 	d := keysFor{set, identity.Version(v.Number())}
 	data, err := os.ReadFile(k.file(d))
 	if errors.Is(err, fs.ErrNotExist) {
-		k.want(d)
 		return nil
 	}
 	var c *keyset.Checked

@@ -214,14 +214,6 @@ func (m *Miner) Wake() {
 // Drain takes no more tasks, and returns when those that run have ended or ctx has.
 func (m *Miner) Drain(ctx context.Context) { m.scheduler.Drain(ctx) }
 
-// CommitKeys asks for commitments to the key set of a task, whose client knows proofs up to a
-// version.
-func (m *Miner) CommitKeys(d abi.Digest, known uint32) {
-	if commits := m.attester.commits.Load(); commits != nil {
-		commits.want(keysFor{d, m.attester.version(known)})
-	}
-}
-
 // Load is a miner's current workload.
 type Load struct {
 	// Running are the attempts at tasks under way here, Proving the proofs.

@@ -57,9 +57,6 @@ type Config struct {
 	CanMakeRoom func(context.Context, catalog.Need) bool
 	// Uploaded, if not nil, is told of every key set that was uploaded.
 	Uploaded func(abi.Digest)
-	// Submitted, if not nil, is told of the key set of every task that is submitted here and asks for
-	// a proof, and of the newest version of proofs that its client knows.
-	Submitted func(keySet abi.Digest, proofVersion uint32)
 	// Serving ends when the node stops; streams end with it.
 	Serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
@@ -90,7 +87,7 @@ func New(cfg Config) *Service {
 	}
 	tasks := &Tasks{
 		base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,
-		prepares: make(chan struct{}, preparesMax), serving: cfg.Serving, onKeySet: &cfg.Submitted,
+		prepares: make(chan struct{}, preparesMax), serving: cfg.Serving,
 	}
 	return &Service{
 		base: f, workers: cfg.Workers,

@@ -41,8 +41,6 @@ type Tasks struct {
 	registry *registry.Registry
 	// prepares has a seat for each submission whose inputs are being looked at.
 	prepares chan struct{}
-	// onKeySet points to [Config.Submitted], because Tasks must stay comparable.
-	onKeySet *func(abi.Digest, uint32)
 	// serving ends when the node stops; streams end with it.
 	serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
@@ -87,7 +85,6 @@ func (b *Tasks) SubmitTask(
 	if err != nil {
 		return nil, err
 	}
-	b.announceKeys(req)
 	out := &cerberusv1.SubmitTaskResponse{}
 	err = b.read(ctx, func(v *state.View) error {
 		t, ok := v.Task(resp.Task)
@@ -98,15 +95,6 @@ func (b *Tasks) SubmitTask(
 		return nil
 	})
 	return out, err
-}
-
-// announceKeys reports the key set of a task that asks for a proof. Committing to a key set takes
-// seconds, and other tasks gain nothing from it.
-func (b *Tasks) announceKeys(req *cerberusv1.SubmitTaskRequest) {
-	proven := req.GetAttestation() == cerberusv1.AttestationPolicy_ATTESTATION_POLICY_PROOF
-	if proven && *b.onKeySet != nil && len(req.GetKeySet()) == len(abi.Digest{}) {
-		(*b.onKeySet)(abi.Digest(req.GetKeySet()), req.GetProofVersion())
-	}
 }
 
 // waitingTask shows a task to a client that may wait for its proof.
