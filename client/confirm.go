@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/level"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -155,7 +156,7 @@ func (c *Client) tidy(ctx context.Context) {
 func withTidyTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	wait := cancelWait
 	if deadline, ok := ctx.Deadline(); ok {
-		wait = min(wait, time.Until(deadline)/4)
+		wait = min(wait, deadline.Sub(clock.System())/4)
 	}
 	return context.WithTimeout(ctx, wait)
 }

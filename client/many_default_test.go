@@ -231,8 +231,12 @@ func TestContinuedTableKeepsItsTasks(t *testing.T) {
 	}
 	later := []run{{}, {together: true}, {alone: true}}
 	earlier := []run{
-		{rows: 3}, {rows: 1}, {rows: 3, together: true}, {rows: 1, together: true},
-		{rows: 3, together: true, released: true}, {rows: 1, together: true, released: true},
+		{rows: 3},
+		{rows: 1},
+		{rows: 3, together: true},
+		{rows: 1, together: true},
+		{rows: 3, together: true, released: true},
+		{rows: 1, together: true, released: true},
 		{rows: 1, alone: true, released: true},
 	}
 

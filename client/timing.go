@@ -334,9 +334,9 @@ func (b *Brain) cachedPace(name string) (*pace, error) {
 	return p, json.Unmarshal(text, p)
 }
 
-// calibrate raises the budgets to cover runs on long synthetic requests and on synthetic results. It
-// ignores the module's answers, but fails if a run was interrupted: the gas of such a run depends
-// on the load.
+// calibrate raises the budgets to cover runs on long synthetic requests and on synthetic results.
+// It ignores the module's answers, but fails if a run was interrupted: the gas of such a run
+// depends on the load.
 func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 	var c calibration
 	decodeZeros := b.zeroDecoder(ctx, args)

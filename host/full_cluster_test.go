@@ -53,7 +53,8 @@ func TestFullNodesInACluster(t *testing.T) {
 	full[others[1]].Store(true)
 	c.Await("the probe fails", func() bool { return probe() != nil })
 	want(t, "the probe", probe(), api.DiskFull, "")
-	_, err := user.TryUpload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, make([]byte, 1<<20))
+	input := make([]byte, 1<<20)
+	_, err := user.TryUpload(t.Context(), cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, input)
 	want(t, "an upload without a second copy", err, api.DiskFull, "")
 
 	full[leader].Store(false)

@@ -26,7 +26,7 @@ const (
 )
 
 // OfOneTask reports whether a blob is only an input, an output or a part of a proof.
-func (k BlobKinds) OfOneTask() bool { return k&^(1<<BlobCiphertext|1<<BlobBundle) == 0 }
+func (s BlobKinds) OfOneTask() bool { return s&^(1<<BlobCiphertext|1<<BlobBundle) == 0 }
 
 // ProofKeptUntilMS returns the log time before which a task's proof is not pruned, or 0.
 func (v *View) ProofKeptUntilMS(t *Task) int64 { return v.s.proofKeptUntilMS(t) }

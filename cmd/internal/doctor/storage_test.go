@@ -8,7 +8,9 @@ import (
 )
 
 func TestDoctorNamesAFullBlobStore(t *testing.T) {
-	health := &cerberusv1.NodeHealth{DiskFreeBytes: 1e12, DiskFloorBytes: 5e8, RoomBytes: new(int64(1e6))}
+	health := &cerberusv1.NodeHealth{
+		DiskFreeBytes: 1e12, DiskFloorBytes: 5e8, RoomBytes: new(int64(1e6)),
+	}
 	_, err := checkDisks([]nodeReport{{NodeHealth: health, name: "a"}})
 	if err == nil || !strings.Contains(err.Error(), "a has room for only 1.0 MB") ||
 		!strings.Contains(err.Error(), "--task-retention") {

@@ -14,7 +14,9 @@ const second = time.Second
 var (
 	oneNode    = provers{nodes: 1, lone: 3 * second, opening: 0.3, group: 1}
 	threeNodes = provers{nodes: 3, lone: 3 * second, opening: 0.3, group: 2}
-	oneMachine = provers{nodes: 3, lone: 3 * second, opening: 0.3, group: 2, oneMachine: true, race: true}
+	oneMachine = provers{
+		nodes: 3, lone: 3 * second, opening: 0.3, group: 2, oneMachine: true, race: true,
+	}
 
 	proverModels = map[string]provers{
 		"one node":         oneNode,
@@ -128,7 +130,8 @@ func TestPatientCallersWaitForABoundedTime(t *testing.T) {
 	}
 
 	bound := DefaultWait + 3*c.lone
-	if got := c.offer(0, 20); got.answered < 10 || got.answered+got.refused != 100 || got.longest > bound {
+	got := c.offer(0, 20)
+	if got.answered < 10 || got.answered+got.refused != 100 || got.longest > bound {
 		t.Errorf("a burst: %+v", got)
 	}
 
@@ -298,7 +301,8 @@ func TestCanceledTaskIsNoMeasurement(t *testing.T) {
 	}
 
 	w := &c.lane.blocks
-	if w.Limit(taskUnits) != limit || w.Fastest(taskUnits) != fastest || c.lane.hangups.patience(c.now) > 0 {
+	if w.Limit(taskUnits) != limit || w.Fastest(taskUnits) != fastest ||
+		c.lane.hangups.patience(c.now) > 0 {
 		t.Errorf("quick hangups have changed the estimates: %+v", c.lane)
 	}
 }

@@ -26,7 +26,8 @@ func (r *rig) wantNoRoom(status int, code, fix string) {
 	if strings.Contains(text, "open uploads") {
 		r.t.Errorf("the advice does not help: %s", text)
 	}
-	if _, got := r.remedyAt(scorePath, "application/json", row, "Authorization", alice); got != "here 5" {
+	_, got := r.remedyAt(scorePath, "application/json", row, "Authorization", alice)
+	if got != "here 5" {
 		r.t.Errorf("got the remedy %q", got)
 	}
 

@@ -71,26 +71,26 @@ func newProofBench(t *testing.T, responseBytes int) *proofBench {
 	return b
 }
 
-// get returns the response to a call with a deadline of a second, whose body has not been read.
-func (b *proofBench) get(key string) *http.Response {
+// get returns the status and the unread body of a call with a deadline of a second.
+func (b *proofBench) get(key string) (int, io.Reader) {
 	req := must(http.NewRequestWithContext(b.t.Context(), http.MethodPost, "http://bench"+proofPath,
 		strings.NewReader("{}")))
 	req.Header = http.Header{
 		"Authorization": {key}, "Content-Type": {"application/json"}, "Connect-Timeout-Ms": {"1000"},
 	}
 
-	resp := must(b.transport.RoundTrip(req))
+	resp := must(b.transport.RoundTrip(req)) //nolint:bodyclose // The cleanup closes it.
 	b.t.Cleanup(func() { _ = resp.Body.Close() })
-	return resp
+	return resp.StatusCode, resp.Body
 }
 
 func (b *proofBench) wantStatus(key string, status int, after time.Duration) {
 	b.t.Helper()
 	began := time.Now()
-	resp := b.get(key)
-	must(io.Copy(io.Discard, resp.Body))
-	if resp.StatusCode != status || time.Since(began) != after {
-		b.t.Errorf("got %s after %v, want %d after %v", resp.Status, time.Since(began), status, after)
+	got, body := b.get(key)
+	must(io.Copy(io.Discard, body))
+	if got != status || time.Since(began) != after {
+		b.t.Errorf("got %d after %v, want %d after %v", got, time.Since(began), status, after)
 	}
 }
 
@@ -101,11 +101,11 @@ func TestSlowReadersFinishAndHoldUpNoOther(t *testing.T) {
 
 		var readers sync.WaitGroup
 		for range buildsMax + 1 {
-			body := b.get(alice).Body
+			_, body := b.get(alice)
 			readers.Go(func() {
 				total, err := int64(0), error(nil)
 				for n := int64(0); err == nil; total += n {
-					time.Sleep(time.Second)
+					<-time.After(time.Second)
 					n, err = io.CopyN(io.Discard, body, bytesPerSecond)
 				}
 				if total != responseBytes {
@@ -128,11 +128,12 @@ func TestStalledReaderIsCutOffAndLogged(t *testing.T) {
 		b := newProofBench(t, 1<<20)
 		b.get(alice)
 		synctest.Wait()
-		if got := b.transfers.byKey[strings.TrimPrefix(alice, "Bearer ")]; got != (load{unreadBytes: 1 << 20}) {
+		got := b.transfers.byKey[strings.TrimPrefix(alice, "Bearer ")]
+		if got != (load{unreadBytes: 1 << 20}) {
 			t.Errorf("the reader holds %+v", got)
 		}
 
-		time.Sleep(ioTimeout)
+		<-time.After(ioTimeout)
 		synctest.Wait()
 		if len(b.transfers.byKey) > 0 || !strings.Contains(b.log.String(), "a proof was cut off") {
 			t.Errorf("%v is still held, and the log has %q", b.transfers.byKey, &b.log)
