@@ -60,3 +60,28 @@ func TestFullNodesInACluster(t *testing.T) {
 	full[leader].Store(false)
 	c.Await("the probe recovers", func() bool { return probe() == nil })
 }
+
+func TestOnlyAnAdminSeesTheStorageOfOthers(t *testing.T) {
+	t.Parallel()
+	n := hosttest.Start(t, time.Now, nil)
+	owner, other := n.Stranger(), n.Stranger()
+	owner.Upload(cerberusv1.BlobKind_BLOB_KIND_CIPHERTEXT, make([]byte, 100))
+
+	for user, accounts := range map[*hosttest.Client]int{owner: 1, other: 1, n.Admin: 2} {
+		req := &cerberusv1.GetAccountRequest{WithStorage: true}
+		resp, err := user.Accounts.GetAccount(t.Context(), req)
+		if err != nil || len(resp.GetStorage()) != accounts {
+			t.Errorf("want the storage of %d accounts, got %v, %v", accounts, resp.GetStorage(), err)
+		}
+	}
+}
+
+// A probe can make the cluster prune, and load a Plan.
+func TestOnlyAClientProbesForRoom(t *testing.T) {
+	t.Parallel()
+	n := hosttest.Start(t, time.Now, func(o *host.Options) { o.Config.OpenToClients = false })
+
+	req := &cerberusv1.GetAccountRequest{Room: &cerberusv1.RoomQuery{UploadBytes: 1}}
+	_, err := n.Stranger().Accounts.GetAccount(t.Context(), req)
+	want(t, "a stranger's probe", err, api.PermissionDenied, "")
+}
