@@ -37,9 +37,6 @@ func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 			continue
 		}
 		c.dropTask(t, m.GetForgetBlobs())
-		if m.GetForgetBlobs() && c.level >= level.BoundedStorage {
-			c.retireKeySet(t.KeySet)
-		}
 		dropped++
 	}
 	c.order = kept
@@ -117,6 +114,10 @@ func (c *call) dropTask(t *Task, forget bool) {
 	c.emit(Event{Kind: EventTaskPruned, Task: t.ID, Brain: t.Brain})
 	if !forget {
 		return
+	}
+
+	if c.level >= level.BoundedStorage {
+		c.retireKeySet(t.KeySet)
 	}
 	for _, d := range t.blobs() {
 		b, ok := c.blobs[d]

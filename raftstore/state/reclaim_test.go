@@ -230,6 +230,13 @@ func TestReclaimTakesOnlyWhatHelps(t *testing.T) {
 }
 
 func TestKeySetsFollowTheirLastTask(t *testing.T) {
+	checkKeySetFollows(t, "prune by=N0 forget=yes tasks=second")
+	checkKeySetFollows(t, "remove by=Dora task=second")
+}
+
+// checkKeySetFollows has a command drop the last task of a key set.
+func checkKeySetFollows(t *testing.T, drop string) {
+	t.Helper()
 	x := newBounded(t, false, "")
 	x.must("blob by=N0 owner=Dora name=keys kind=key-set holders=N0 expires=90000000")
 	x.settled("first", "keyset=keys")
@@ -252,7 +259,7 @@ func TestKeySetsFollowTheirLastTask(t *testing.T) {
 		t.Fatal("the key set went before its last task")
 	}
 
-	x.must("prune by=N0 forget=yes tasks=second")
+	x.must(drop)
 	if !keptAfter(keySetLingerMS - 1) {
 		t.Fatal("the key set went while its client may be submitting a task")
 	}

@@ -121,7 +121,8 @@ func newCancel(env *cli.Env) *cobra.Command {
 
 const removeLong = `Rm deletes one of your finished tasks, with its inputs, outputs and proof, from
 every node. Each node signs a deletion receipt. Blobs that other tasks use are
-not deleted, and neither are your evaluation keys; see "cerberus keys revoke".
+not deleted. Evaluation keys of up to 64 MiB expire a minute after their last
+task; for larger ones, see "cerberus keys revoke".
 
 Nodes that do not respond are listed. They keep their copies until they
 reconnect to the cluster.`
