@@ -34,6 +34,8 @@ func TestEveryOptionIsClassified(t *testing.T) {
 		"Isolated",
 		// These decide where and how a question is sent, which a stored result no longer needs.
 		"Key", "Regions", "GuestTime", "Payment", "Outsource", "NoLongBlocks",
+		// This decides only what is kept of a task after its check.
+		"Ephemeral",
 	}
 	for field := range reflect.TypeFor[options]().Fields() {
 		if !slices.Contains(classified, field.Name) {
