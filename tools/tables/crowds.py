@@ -113,7 +113,8 @@ class Run:
     def lone_seconds(self, server: Server, size: int = 1) -> tuple[float, float]:
         """Return the wall time of a lone call with a number of rows, and the node's CPU time."""
         rows = server.formula.rows(size)
-        server.score(rows)
+        for _ in range(2):  # The node commits to the keys after their second proof.
+            server.score(rows)
         self.provers.wait_until_idle()
 
         cpu = self.provers.cpu_seconds()
