@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"github.com/cerberus-host/cerberus/client"
 )
 
 const second = time.Second
@@ -242,19 +240,6 @@ func TestImpatientCallersCauseNoRefusals(t *testing.T) {
 		c.offer(0, 2)
 		if got := c.offer(0.5, 10); got.refused > 0 {
 			t.Errorf("after hangups at step %d: %+v", age, got)
-		}
-	}
-}
-
-func TestHangupsDoNotLimitALargeCall(t *testing.T) {
-	c := newCrowd(oneNode, false)
-	c.call(1)
-	c.lane.hangups.add(c.now, time.Second)
-	c.lane.hangups.add(c.now, time.Second)
-
-	for rows, limited := range map[int]bool{1: true, client.FailoverRowsMax + 1: false} {
-		if limit := c.lane.endLimit(c.now, c.call(rows)); (limit.err != nil) != limited {
-			t.Errorf("a call of %d rows has the limit %v", rows, limit)
 		}
 	}
 }

@@ -61,11 +61,9 @@ func (l *lane) endLimit(now time.Time, w *waiter) limit {
 	return limit{w.arrived.Add(patience), ErrOverloaded}
 }
 
-// mayHangUp reports whether a call in the window can lose its worth at an unknown time. The
-// patience of short calls says nothing about a large one.
+// mayHangUp reports whether a call in the window can lose its worth at an unknown time.
 func (w *waiter) mayHangUp() bool {
-	isShort := len(w.rows) <= client.FailoverRowsMax
-	return w.adaptive && isShort && w.caller.canWithdraw() && !w.caller.hasDeadline()
+	return w.adaptive && w.caller.canWithdraw() && !w.caller.hasDeadline()
 }
 
 // desert notes that the caller of a running call has left. It cancels the batch if no caller needs
