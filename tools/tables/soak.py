@@ -145,7 +145,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path, help="the cerberus to run")
     parser.add_argument("--minutes", type=float, default=20)
-    parser.add_argument("--disk-mb", type=int, default=120, help="the size of each node's disk")
+    parser.add_argument("--disk-mb", type=int, default=70, help="the size of each node's disk")
     parser.add_argument("--node-flag", action="append", default=[])
     parser.add_argument("--serve-flag", action="append", default=[])
     options = parser.parse_args()
