@@ -135,7 +135,7 @@ func (v *View) OwnersShort(bytes uint64) map[abi.Address]int64 {
 	return short
 }
 
-// Reclaimable is what may go to end a [Shortage]. Each list has at most [BatchMax] entries.
+// Reclaimable lists the tasks and blobs that can end a [Shortage], at most [BatchMax] of each.
 type Reclaimable struct {
 	// Expired reports that expired blobs take some of the room.
 	Expired bool

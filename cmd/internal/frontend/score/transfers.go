@@ -34,7 +34,7 @@ type transfers struct {
 
 func newTransfers() *transfers { return &transfers{byKey: make(map[string]load)} }
 
-// A load is what the calls of one API key hold.
+// A load counts the builds and unread bytes of one API key.
 type load struct{ waiting, builds, unreadBytes int }
 
 // A proofCall waits for a place. admitted is closed when it has one.
