@@ -13,9 +13,7 @@ type wires struct {
 	// limbs hold the residues modulo the primes up to last.
 	limbs       polynomial
 	transformed bool
-	// prepared limbs are as [kernel.Basis.Split] leaves them.
-	prepared bool
-	last     int
+	last        int
 	// check is one more prime, modulo which the run used the integers; last if there is none.
 	check int
 }
@@ -42,7 +40,7 @@ func (s *wires) record(t *tables, from [][]uint64, pool *cores.Pool, opts fhe.Ru
 	first := s.last + 1 - len(s.limbs)
 	wire := s.wire
 	wire.Primes = moduli[first : s.last+1 : s.last+1]
-	if s.check == s.last && !s.transformed && !s.prepared {
+	if s.check == s.last && !s.transformed {
 		wire.Limbs = from
 		return opts.Record(wire)
 	}
@@ -50,12 +48,9 @@ func (s *wires) record(t *tables, from [][]uint64, pool *cores.Pool, opts fhe.Ru
 	wire.Limbs = make([][]uint64, len(from), len(from)+1)
 	pool.Each(len(from), func(i int) {
 		limb := make([]uint64, t.params.N())
-		switch {
-		case s.transformed:
+		if s.transformed {
 			t.primes[first+i].Inverse(limb, from[i])
-		case s.prepared:
-			t.special.basis.Restore(i, limb, from[i])
-		default:
+		} else {
 			copy(limb, from[i])
 		}
 		wire.Limbs[i] = limb

@@ -25,7 +25,6 @@ type Tape struct {
 	Zeros Vector
 	// Operations depend on those before them, their units do not depend on each other.
 	Operations []Operation
-	tables     *tables
 }
 
 // Vector numbers a vector of a [Tape].
@@ -73,8 +72,6 @@ const (
 	// OpRound sets Out[0] to (In[0] - x) Factor in coefficient form, where x are the integers of
 	// From, a single prime, with the residues In[1].
 	OpRound
-	// OpRecord is there for a recorder alone: see [Tape.Record].
-	OpRecord
 )
 
 // Operation is a list of units that may be done at once.
@@ -82,8 +79,7 @@ type Operation struct {
 	Kind  OperationKind
 	Units []Unit
 	// Once marks an OpExtend whose output is read only by the next operation.
-	Once  bool
-	wires *wires
+	Once bool
 }
 
 // Unit is work on vectors modulo one prime, of those of [fhe.Params.ModuliQP].
@@ -130,13 +126,6 @@ func (e *Engine) NewTape(p *fhe.Plan) (out *Tape, err error) {
 	return w.tape, nil
 }
 
-// Record tells the recorder the integers of an operation of kind [OpRecord], whose In the limbs
-// are, in this order. It computes on the goroutine of the caller.
-func (t *Tape) Record(o Operation, limbs [][]uint64, opts fhe.RunOptions) (err error) {
-	defer guard(&err)
-	return o.wires.record(t.tables, limbs, nil, opts)
-}
-
 // tapeWriter turns stages into operations.
 type tapeWriter struct {
 	tape   *Tape
@@ -154,7 +143,7 @@ func newTapeWriter(t *tables, l *layout) *tapeWriter {
 	w := &tapeWriter{
 		tape: &Tape{
 			Plan: l.plan, Inputs: int(l.inputs), FirstResult: Vector(l.results),
-			Results: int(l.own - l.results), tables: t,
+			Results: int(l.own - l.results),
 		},
 		layout: l, tables: t, at: make([]Vector, int(l.own)+len(l.holders)),
 	}
@@ -218,12 +207,7 @@ func (w *tapeWriter) stage(s stage) error {
 		w.rounding(s)
 	case *raising:
 		w.raising(s)
-	case *wires:
-		with := *s
-		with.prepared = w.prepared && s.wire.Kind == fhe.WireModDown
-		w.tape.Operations = append(w.tape.Operations, Operation{
-			Kind: OpRecord, Units: []Unit{{In: w.vectors(s.limbs)}}, wires: &with,
-		})
+	case *wires: // A tape records nothing.
 	default:
 		return fmt.Errorf("%w: no tape for %T", fhe.ErrUnsupported, s)
 	}
@@ -292,9 +276,6 @@ func (w *tapeWriter) split(s *split) {
 // the last to be computed.
 func (w *tapeWriter) productOf(units []Unit) []Unit {
 	last := len(w.tape.Operations) - 1
-	for last >= 0 && w.tape.Operations[last].Kind == OpRecord {
-		last--
-	}
 	if last < 0 || w.tape.Operations[last].Kind != OpTensor {
 		return nil
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/cuda/driver"
 	"github.com/cerberus-host/cerberus/fhe/cuda/driver/internal/kernels"
 	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
-	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/rns"
@@ -65,16 +64,11 @@ func onSmallRing(t *testing.T, name string) *fhe.Params {
 }
 
 // compare runs a case on the reference engine and on the GPU engine, and compares the results.
-// With wires it also compares the integers that a prover would record.
-func compare(t *testing.T, c known.Case, wires bool) {
+func compare(t *testing.T, c known.Case) {
 	t.Helper()
-	run := func(e fhe.Engine, record bool) (string, *fhetest.Tape) {
+	run := func(e fhe.Engine) string {
 		t.Helper()
-		tape, opts := &fhetest.Tape{}, fhe.RunOptions{}
-		if record {
-			opts.Recorder = tape
-		}
-		results, err := c.Execute(t.Context(), e, opts)
+		results, err := c.Execute(t.Context(), e, fhe.RunOptions{})
 		if err != nil {
 			t.Fatalf("%s on %s: %v", c.Name, e.Name(), err)
 		}
@@ -82,20 +76,12 @@ func compare(t *testing.T, c known.Case, wires bool) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return digest.String(), tape
+		return digest.String()
 	}
-	want, wantTape := run(lattigo.New(), wires)
+	want := run(lattigo.New())
 	for _, a := range arithmetics() {
-		e := forgetful{open(t, a)}
-		if got, _ := run(e, false); got != want {
+		if run(forgetful{open(t, a)}) != want {
 			t.Errorf("%s, %s: the results differ from the reference's", c.Name, a)
-		}
-		if !wires {
-			continue
-		}
-		got, tape := run(e, true)
-		if err := tape.Diff(wantTape); err != nil || got != want {
-			t.Errorf("%s, %s: the recorded run differs from the reference's: %v", c.Name, a, err)
 		}
 	}
 }
@@ -182,7 +168,7 @@ func TestEverySet(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				compare(t, c, false)
+				compare(t, c)
 			}
 		})
 	}

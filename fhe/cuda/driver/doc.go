@@ -45,7 +45,7 @@
 // One ciphertext of a small ring does not saturate a GPU. Runs that queue while others of the same
 // Plan are in progress are therefore batched (batch.go), up to 32 at a time: each launch has blocks
 // for every run, and each run has its own memory and keys. A run starts immediately if none is in
-// progress. Recorded runs are not batched.
+// progress.
 //
 // Each batch has a stream and memory, which are pooled between runs. A Plan always issues the same
 // launches, so they are captured as graphs on first use.

@@ -31,7 +31,7 @@ type Options struct {
 // other than out of memory, the engine is unusable and the process should exit.
 type Engine struct {
 	device *device
-	// layouts lays out Plans and tells recorders.
+	// layouts lays out Plans.
 	layouts *native.Engine
 	mu      sync.Mutex
 	sets    []*tables

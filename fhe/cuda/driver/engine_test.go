@@ -50,7 +50,8 @@ func TestConformance(t *testing.T) {
 	candidate := func(a kernels.Arithmetic) fhetest.Candidate {
 		return fhetest.Candidate{
 			Name: string(a), New: func() fhe.Engine { return forgetful{open(t, a)} },
-			Emulated: os.Getenv(stubtest.LibraryVariable) == "" || testing.Short(),
+			Emulated:   os.Getenv(stubtest.LibraryVariable) == "" || testing.Short(),
+			Unrecorded: true,
 		}
 	}
 	if fullSize() {

@@ -110,9 +110,7 @@ func (l *loadedPlan) load(encoded []fhe.Poly) (err error) {
 	if l.program, err = newProgram(t, l.tape); err != nil {
 		return err
 	}
-	if l.plan.Params.Invariant() { // Only recorded runs read the operations, and this ring has none.
-		l.tape.Operations = nil
-	}
+	l.tape.Operations = nil // The program has replaced them.
 	constants := newWidening(l.tape, l.program, encoded, stagingWords)
 	if need, have := l.footprint(constants), l.engine.capacity(); need > have {
 		return fmt.Errorf("%w: with its keys and one run the Plan needs %d MB, and %s has %d MB",

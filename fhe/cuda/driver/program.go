@@ -51,11 +51,9 @@ type program struct {
 	inputs   int
 	vectors  int
 	launches []launch
-	// ends[i] is the number of launches up to the end of operation i of the tape.
-	ends  []int
-	units []unit
-	lists []uint32
-	words []uint64
+	units    []unit
+	lists    []uint32
+	words    []uint64
 	// constants lists the constants that units use, in their order on the device; placed has their
 	// places. first is the first vector that is none.
 	constants []native.Vector
@@ -91,7 +89,6 @@ func newProgram(t *tables, tape *native.Tape) (*program, error) {
 		if err := p.operation(o); err != nil {
 			return nil, err
 		}
-		p.ends = append(p.ends, len(p.launches))
 	}
 	p.known, p.placed, p.halfway = nil, nil, nil
 	return p, nil
@@ -233,7 +230,6 @@ func (p *program) operation(o native.Operation) error {
 		return p.gadget(o)
 	case native.OpDots:
 		p.dots(o.Units)
-	case native.OpRecord:
 	default:
 		return fmt.Errorf("%w: operation %d", fhe.ErrUnsupported, o.Kind)
 	}

@@ -163,7 +163,7 @@ func TestEveryCompiler(t *testing.T) {
 				}
 				if digest := c.Plan.Digest(); !ran[digest] {
 					ran[digest] = true
-					compare(t, compiledCase(t, c), fullSize())
+					compare(t, compiledCase(t, c))
 				}
 			})
 		}
@@ -186,7 +186,7 @@ func TestEveryPass(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		compare(t, compiledCase(t, c), len(without) == 0 && prog.Params.LogN() == smallLogN)
+		compare(t, compiledCase(t, c))
 		return c.Plan
 	}
 	if plan := run(t, smallNetwork(t)); plan.Inputs[0].Spread == (fhe.Spread{}) {
@@ -223,7 +223,7 @@ func TestForest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		compare(t, compiledCase(t, c), false)
+		compare(t, compiledCase(t, c))
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/fhe/native"
 )
 
 // keysFor returns the keys of a run, or why they cannot be used.
@@ -36,7 +35,8 @@ func (l *loadedPlan) keysFor(keys fhe.LoadedKeys) (*loadedKeys, error) {
 	return k, nil
 }
 
-// Run implements [fhe.LoadedPlan]. Progress is told when the device is done.
+// Run implements [fhe.LoadedPlan]. Progress is told when the device is done. It returns
+// [fhe.ErrUnsupported] for a recorded run.
 func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.Ciphertext,
 	opts fhe.RunOptions,
 ) ([]fhe.Ciphertext, error) {
@@ -44,7 +44,10 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	if err != nil {
 		return nil, err
 	}
-	if err := l.plan.CheckRun(inputs, fhe.RunOptions{Recorder: opts.Recorder}); err != nil {
+	if opts.Recorder != nil {
+		return nil, fmt.Errorf("%w: a recorded run", fhe.ErrUnsupported)
+	}
+	if err := l.plan.CheckRun(inputs, fhe.RunOptions{}); err != nil {
 		return nil, err
 	}
 	if err := ctx.Err(); err != nil {
@@ -53,17 +56,13 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	t := &task{
 		ctx: ctx, keys: k, inputs: inputs, out: l.results(), turn: make(chan struct{}),
 	}
-	switch {
-	case l.plan.Params.Invariant():
+	if l.plan.Params.Invariant() {
 		t.out, err = l.Stream(ctx, keys, func(i, _ int) ([]uint64, error) {
 			return slices.Concat(slices.Concat(inputs[i].C[0].Limbs, inputs[i].C[1].Limbs)...), nil
 		})
-	case opts.Recorder == nil:
+	} else {
 		l.queue(t)
 		err = l.await(t)
-	default:
-		// A recorder may take its time, so that nobody else should have to wait for it.
-		err = l.run([]*task{t}, func(f *frame) error { return f.record(ctx, opts) })
 	}
 	runtime.KeepAlive(keys)
 	runtime.KeepAlive(l)
@@ -196,41 +195,4 @@ func each(cts []fhe.Ciphertext, f func(limb []uint64)) {
 			}
 		}
 	}
-}
-
-// record launches one operation after the other and tells the recorder what it asks for.
-func (f *frame) record(ctx context.Context, opts fhe.RunOptions) error {
-	done := 0
-	for i, o := range f.plan.tape.Operations {
-		end := f.plan.program.ends[i]
-		if err := f.launchAll(f.plan.program.launches[done:end], f.plan.units); err != nil {
-			return err
-		}
-		done = end
-		if o.Kind != native.OpRecord {
-			continue
-		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		limbs, err := f.read(o.Units[0].In)
-		if err != nil {
-			return err
-		}
-		if err := f.plan.tape.Record(o, limbs, opts); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// read returns vectors of the run, none of them a constant.
-func (f *frame) read(list []native.Vector) ([][]uint64, error) {
-	limbs := fhe.NewPoly(f.plan.plan.Params.N(), len(list)).Limbs
-	for i, v := range list {
-		if err := f.download(f.stream, limbs[i], f.vector(0, v)); err != nil {
-			return nil, err
-		}
-	}
-	return limbs, f.wait(f.stream)
 }

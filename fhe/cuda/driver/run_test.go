@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
+	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/known"
 )
 
@@ -68,10 +69,9 @@ func TestMemory(t *testing.T) {
 	if trimmed := plan.(*loadedPlan).Trim(); !trimmed || used() != before {
 		t.Errorf("Trim returned %t and left %d bytes of runs", trimmed, used()-before)
 	}
-	refusal := errors.New("enough")
-	opts := fhe.RunOptions{Recorder: refuses{refusal}}
-	if _, err := plan.Run(t.Context(), keys, c.Inputs, opts); !errors.Is(err, refusal) {
-		t.Errorf("a recorder that refuses: %v", err)
+	opts := fhe.RunOptions{Recorder: &fhetest.Tape{}}
+	if _, err := plan.Run(t.Context(), keys, c.Inputs, opts); !errors.Is(err, fhe.ErrUnsupported) {
+		t.Errorf("a recorded run: %v", err)
 	}
 	for _, loaded := range []any{plan, keys} {
 		if err := loaded.(io.Closer).Close(); err != nil {
@@ -175,11 +175,6 @@ func TestCapability(t *testing.T) {
 		t.Errorf("compute capability 7.0: %v", err)
 	}
 }
-
-// refuses is a recorder that refuses every wire.
-type refuses struct{ err error }
-
-func (r refuses) Record(fhe.Wire) error { return r.err }
 
 // TestUnsupported asserts that a library that is no driver is refused with a reason.
 func TestUnsupported(t *testing.T) {

@@ -213,10 +213,6 @@ func TestChangeOfBasis(t *testing.T) {
 				results[side] = make([]uint64, n)
 				basis.To(p).Apply(results[side], y, v)
 				results[side] = append(results[side], v...)
-				for i := range y {
-					basis.Restore(i, y[i], y[i])
-					equal(t, "Restore", y[i], x[i])
-				}
 			}
 			equal(t, fmt.Sprintf("basis of %d", count), results[0], results[1])
 		}
