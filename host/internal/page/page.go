@@ -165,8 +165,10 @@ type view struct {
 	AllBrains, BrainsMax, MinersMax, ValidatorsMax int
 	// Here is this node among the members; nil if it is none.
 	Here *Node
-	// Licensed and Priced tell whether any slot has a licence or a price.
-	Licensed, Priced                 bool
+	// Led tells that a leader is known. Only a leader records that a node has fallen silent.
+	Led bool
+	// Licensed, Priced and Sealed tell whether any slot has a licence, a price or a seal.
+	Licensed, Priced, Sealed         bool
 	Alive                            int
 	MoreNodes, MoreBrains, MoreTasks int
 }
@@ -204,11 +206,13 @@ func (v *view) look(s *Status) {
 		v.Names[b.ID] = b.Name
 		v.Licensed = v.Licensed || b.Route != ""
 		v.Priced = v.Priced || b.Price != ""
+		v.Sealed = v.Sealed || b.Sealed
 		if b.Name != "" && b.ID != 0 {
 			v.AllBrains++
 		}
 	}
 	for i := range s.Nodes {
+		v.Led = v.Led || s.Nodes[i].Leader
 		if s.Nodes[i].Alive {
 			v.Alive++
 		}

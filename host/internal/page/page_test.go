@@ -292,6 +292,7 @@ func TestLargeCluster(t *testing.T) {
 	for i := range 4096 {
 		s.Nodes = append(s.Nodes, page.Node{
 			Address: abi.Address{byte(i >> 8), byte(i)}, Alive: i != 4000, Endpoint: fmt.Sprint("n", i),
+			Leader: i == 0,
 		})
 	}
 	for i := range abi.BrainsMax {
@@ -321,5 +322,19 @@ func TestSilentNodes(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("the page lacks %s", want)
 		}
+	}
+}
+
+// Only a leader records that a node is silent, so a node that has lost the others still has them
+// as alive in its state.
+func TestNoOtherNodeIsAliveWithoutALeader(t *testing.T) {
+	status := page.Status{
+		Self:  page.Self{Address: address(1)},
+		Nodes: []page.Node{{Address: address(1), Alive: true}, {Address: address(2), Alive: true}},
+	}
+
+	got := get(newPage(t, &source{status: status}, atNoon), "/").Body.String()
+	if strings.Count(got, ">alive<") != 1 || strings.Contains(got, "2 of 2") {
+		t.Errorf("the page calls another node alive: %s", got)
 	}
 }
