@@ -281,11 +281,12 @@ test-web-poll: ## Take part in a whole poll from the page, in Chromium (needs np
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus node --test-reporter=spec poll.js
 
 .PHONY: test-web-written
-test-web-written: ## Ask a written Brain from the page, in Chromium (needs npm, 2 minutes)
+test-web-written: ## Ask written Brains from the page, on one node and on three, in Chromium (needs npm, minutes)
 	go build -o bin/cerberus ./cmd/cerberus
 	cd cmd/internal/frontend/webui/browser
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus node --test-reporter=spec written.js
+	CERBERUS_BINARY=$(CURDIR)/bin/cerberus node --test-reporter=spec cluster.js
 
 .PHONY: web-pictures
 web-pictures: ## Put screenshots of every page of `cerberus web` into bin/pictures (needs npm and Chromium)

@@ -11,8 +11,16 @@ import { join } from 'node:path'
  * @typedef {{url: string, home: string, output: () => string, started: number, pid: number, stop: () => Promise<void>}} Program
  */
 
-/** How long a program may take to start on a busy machine. */
-const startMs = 120_000
+/**
+ * How long a program may take to start. A node first compiles its Brains, for minutes on a busy
+ * machine. The limit only ends a hang: a program that fails is noticed at once.
+ */
+const startMs = 600_000
+
+/** How long anything else may take on a busy machine. */
+const waitMs = 120_000
+
+const listens = /listens on (http\S+)\n/
 
 /**
  * until waits for something that tells nobody when it happens.
@@ -20,8 +28,8 @@ const startMs = 120_000
  * @param {() => unknown} condition
  */
 export async function until(what, condition) {
-  const late = performance.now() + startMs
-  while (!condition()) {
+  const late = performance.now() + waitMs
+  while (!(await condition())) {
     if (performance.now() > late) throw new Error(`waited in vain: ${what}`)
     await new Promise((done) => setTimeout(done, 50))
   }
@@ -90,6 +98,16 @@ export async function startNode(binary, folder, more = [], listen = undefined) {
 }
 
 /**
+ * startFounder starts a node that forms a cluster with others.
+ * @param {string} binary
+ * @param {string} folder for its data
+ * @param {string[]} flags
+ */
+export function startFounder(binary, folder, flags) {
+  return start(binary, ['node', '--data-dir', folder, ...flags], `${folder}-home`, listens)
+}
+
+/**
  * startVendor starts a node that sells the seals of a user, who has a folder of that name.
  * @param {string} binary
  * @param {string} folder
@@ -103,7 +121,7 @@ export function startVendor(binary, folder, name) {
     '--data-dir',
     join(folder, `${name}-node`),
   ]
-  return start(binary, args, join(folder, name), /listens on (http\S+)\n/)
+  return start(binary, args, join(folder, name), listens)
 }
 
 /**
@@ -128,7 +146,7 @@ export function startOwnPage(binary, folder, node) {
 }
 
 /** @param {string} binary @param {string} folder @param {string} name @param {string[]} flags */
-async function startWeb(binary, folder, name, flags) {
+export async function startWeb(binary, folder, name, flags) {
   const home = join(folder, name)
   // To compile all Brains once more would take a tenth of the tests' processor time.
   const compiled = join(folder, 'node', 'compiled')

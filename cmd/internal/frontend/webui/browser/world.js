@@ -23,6 +23,7 @@ export const elsewhere = process.env.CERBERUS_NODE
 /** World is one node, one page and one browser. Tests have contexts of their own in it. */
 export class World {
   /** @type {Program} */ node
+  /** The other nodes, if it is one of a cluster. @type {Program[]} */ peers = []
   /** @type {Program} */ page
   /** @type {import('playwright-core').Browser} */ browser
   /** The port of the web pages that the node allows. */ allowed = 0
@@ -36,19 +37,18 @@ export class World {
     this.folder = folder
   }
 
-  /** start starts all of it, or nothing. */
-  static async start() {
+  /**
+   * start starts all of it, or nothing.
+   * @param {(world: World) => Promise<void>} programs starts the nodes and the page
+   */
+  static async start(programs = development) {
     const path = findChromium()
     assert(path, 'no Chromium in PATH, and CHROMIUM names none')
     const binary = process.env.CERBERUS_BINARY ?? 'cerberus'
     const world = new World(binary, await mkdtemp(join(tmpdir(), 'cerberus-web-')))
     try {
       world.browser = await startChromium(path)
-      world.allowed = await freePort()
-      const flags = ['--allowed-origins', `http://127.0.0.1:${world.allowed}`]
-      flags.push(...(await modelFlags(world.folder)))
-      if (!elsewhere) world.node = await startNode(binary, world.folder, flags)
-      world.page = await startPage(binary, world.folder, elsewhere ?? world.node.url)
+      await programs(world)
       await world.enter()
       return world
     } catch (e) {
@@ -69,7 +69,7 @@ export class World {
   async stop() {
     await this.browser?.close()
     await this.page?.stop()
-    await this.node?.stop()
+    await Promise.all([this.node, ...this.peers].map((node) => node?.stop()))
     await rm(this.folder, { recursive: true, force: true })
   }
 
@@ -129,6 +129,15 @@ export class World {
     await (page.url() === address ? page.reload() : page.goto(address))
     await settled(page)
   }
+}
+
+/** development starts a development node, and a page that accepts its setup. @param {World} world */
+async function development(world) {
+  world.allowed = await freePort()
+  const flags = ['--allowed-origins', `http://127.0.0.1:${world.allowed}`]
+  flags.push(...(await modelFlags(world.folder)))
+  if (!elsewhere) world.node = await startNode(world.binary, world.folder, flags)
+  world.page = await startPage(world.binary, world.folder, elsewhere ?? world.node.url)
 }
 
 /** settled waits until the page has shown a view. @param {Page} page */
