@@ -61,6 +61,8 @@ var (
 		`(?s)^(?:\w+\.)?(?:array|tensor)\(\s*(\[.*\])\s*(?:,\s*\w+=[^\[\]]*)?\)$`)
 	// groupMark matches a thousands separator that [narrow] would turn into a plain space.
 	groupMark = regexp.MustCompile(`(\d)[` + groupMarks + `](\d{3})`)
+	// paddedGroup matches the end of 1,000 or 1,050, which nobody writes for an element.
+	paddedGroup = regexp.MustCompile(`\d,0\d\d`)
 	// splitDigits matches an element with a space or an apostrophe between its digits.
 	splitDigits = regexp.MustCompile(`^[-+.\d]+[ "]+[-+.\d]`)
 )
@@ -105,6 +107,11 @@ func readArray(text string, booleans bool) ([]float64, *ArrayError) {
 func narrowLines(text string) string {
 	if strings.ContainsAny(text, groupMarks) {
 		text = groupMark.ReplaceAllString(text, `$1"$2`)
+	}
+
+	// Beside narrow commas, a wide one is never inside a number.
+	if strings.Contains(text, ",") {
+		text = strings.ReplaceAll(text, "，", ";")
 	}
 
 	lines := strings.Split(strings.ReplaceAll(text, "'", `"`), "\n")
@@ -153,6 +160,10 @@ func splitArray(text string) (elements []string, fault *ArrayError) {
 			if _, isNumber := readNumber(entry); isNumber && entry[0] != ',' {
 				return nil, &ArrayError{Index: len(elements), Fault: ArrayAmbiguous}
 			}
+		}
+		if at := paddedGroup.FindStringIndex(entry); at != nil {
+			index := len(elements) + strings.Count(entry[:at[0]], ",") + 1
+			return nil, &ArrayError{Index: index, Fault: ArrayAmbiguous}
 		}
 		elements = slices.AppendSeq(elements, strings.SplitSeq(entry, ","))
 	}

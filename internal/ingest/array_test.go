@@ -13,6 +13,7 @@ func TestArrayReadsWhatPeoplePaste(t *testing.T) {
 	for _, text := range []string{
 		"1,200,0.5,-3", "1, 200, 0.5, -3,", "1, 200\r\n0.5, -3\r\n", "1 , 200 ,\n\n0.5 , -3",
 		"1;200;0.5;-3", "1; 200; 0.5; -3;", "1\t200\n0.5\t-3", "1, 200, 0.5,-3", "[1 200\n 0.5 -3]",
+		"1，200，0.5, -3",
 		"[[1, 200, 0.5, -3]]", "[[1 200 0.5 -3]]", "[\n  [1, 200, 0.5, -3]\n]", "(1, 200, 0.5, -3,)",
 		"array([  1. , 200. ,\n 0.5,  -3. ])", "np.array([1, 200, 0.5, -3], dtype=float32)",
 		"tensor([[1., 200., 0.5, -3.]], device='cuda:0',\n grad_fn=<AddBackward0>)",
@@ -28,9 +29,10 @@ func TestArrayRefusesWhatItCouldMisread(t *testing.T) {
 		{Fault: ingest.ArrayAmbiguous}: {
 			"1,200, 1,300", "[1,200, 1,300]", "1,200\n1,300", "1,200;1,300", "0,5, 1,5", "0,5;1,5",
 			"1,200.5, 7", "1.200,5; 7", "1 200, 1 300", "1 200; 1 300", "1’200 1’300", "1'200 1'300",
-			"1\u202f200 1\u202f300", "1,200 ,7",
+			"1\u202f200 1\u202f300", "1,200 ,7", "1,200，1,300",
 		},
-		{Index: 1, Fault: ingest.ArrayAmbiguous}: {"7, 1,200,000", "1,200 1,300"},
+		{Index: 1, Fault: ingest.ArrayAmbiguous}: {"7, 1,200,000", "1,200 1,300", "1,000,2,000"},
+		{Index: 2, Fault: ingest.ArrayAmbiguous}: {"1,20,000; 2,50,000"},
 		{Index: 1, Fault: ingest.ArrayMissing}:   {"1,,", "1, , 3", "1;;3", "1,\n,3"},
 		{Index: 1, Fault: ingest.ArrayShortened}: {"array([1, ..., 9], shape=(2000,))"},
 		{Fault: ingest.ArrayNested}:              {"[[1, 2], [3, 4]]", "tensor([[1],\n [2]])"},
