@@ -189,3 +189,17 @@ func TestBooleansForAnEnumOfNoAndYes(t *testing.T) {
 		t.Errorf("got %s, %v; want %s", got, err, want)
 	}
 }
+
+func TestStemLeavesAColumnToTheInputThatNamesIt(t *testing.T) {
+	const manifest = `{"name":"m","request":[{"name":"emb","type":"array","length":2},
+		{"name":"size","type":"number"}]}`
+	options := rows.Options{Columns: map[string]string{"emb": "c", "size": "c2"}}
+
+	list, err := read(t, manifest, "c0,c1,c2\n1,2,3\n", options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.TrimSpace(requests(list)); got != `{"emb":[1,2],"size":3}` {
+		t.Errorf("the request is %s", got)
+	}
+}

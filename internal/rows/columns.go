@@ -32,35 +32,65 @@ const nearShown = 7
 // mapping finds the places of the columns that [Options.Columns] names.
 func (r *reader) mapping() error {
 	r.places = make(map[int]place)
+
+	// A stem gets only the numbered columns that no input names, so stems come last.
+	var columns, stems []string
 	for _, field := range slices.Sorted(maps.Keys(r.options.Columns)) {
-		name := r.options.Columns[field]
-		to, ok := r.names.find(field)
-		if !ok {
-			return r.unknownField(field)
+		if r.mayBeStem(r.options.Columns[field]) {
+			stems = append(stems, field)
+		} else {
+			columns = append(columns, field)
 		}
-		i := slices.Index(r.columnNames(), name)
-		if i < 0 {
-			i = slices.IndexFunc(r.columnNames(), func(s string) bool { return ingest.SameColumn(s, name) })
-		}
-		// An ignored column may be named like the stem of the numbered ones.
-		isStem := i < 0 || ingest.HasColumn(name, r.options.Ignore)
-		if isStem && r.isArray(to) && r.mapElements(to.field, name) {
-			continue
-		}
-		if i < 0 {
-			all := ingest.List(r.columnNames())
-			return ingest.Coded(CodeUnknownColumn, r.table.Columns[0].Errorf("there is no column %.80q; "+
-				"the columns are %s", name, all), "name", name, "columns", all)
-		}
-		if other, taken := r.places[i]; taken && other != to {
-			return ingest.Coded(CodeDuplicateColumn, r.table.Columns[i].Errorf("the column %.80q is "+
-				"assigned to both %q and %q", name, other, to), "name", name, "other", name, "field", field)
-		}
-		if other, taken := r.columnOf(to); taken && other != i {
-			return r.duplicate(other, i, to)
-		}
-		r.places[i] = to
 	}
+
+	for _, field := range slices.Concat(columns, stems) {
+		if err := r.mapField(field, r.options.Columns[field]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayBeStem reports whether a name is that of no column in use. An ignored column may be named like
+// the stem of the numbered ones.
+func (r *reader) mayBeStem(name string) bool {
+	return r.columnNamed(name) < 0 || ingest.HasColumn(name, r.options.Ignore)
+}
+
+// columnNamed returns the index of a column, or -1. It prefers the exact spelling.
+func (r *reader) columnNamed(name string) int {
+	names := r.columnNames()
+	if i := slices.Index(names, name); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(names, func(s string) bool { return ingest.SameColumn(s, name) })
+}
+
+// mapField assigns a column to an input, or the numbered columns of a stem to an array.
+func (r *reader) mapField(field, name string) error {
+	to, ok := r.names.find(field)
+	if !ok {
+		return r.unknownField(field)
+	}
+	if r.mayBeStem(name) && r.isArray(to) && r.mapElements(to.field, name) {
+		return nil
+	}
+
+	i := r.columnNamed(name)
+	if i < 0 {
+		all := ingest.List(r.columnNames())
+		return ingest.Coded(CodeUnknownColumn, r.table.Columns[0].Errorf("there is no column %.80q; "+
+			"the columns are %s", name, all), "name", name, "columns", all)
+	}
+	if other, taken := r.places[i]; taken && other != to {
+		return ingest.Coded(CodeDuplicateColumn, r.table.Columns[i].Errorf("the column %.80q is "+
+			"assigned to both %q and %q", name, other, to), "name", name, "other", name, "field", field)
+	}
+	if other, taken := r.columnOf(to); taken && other != i {
+		return r.duplicate(other, i, to)
+	}
+
+	r.places[i] = to
 	return nil
 }
 
