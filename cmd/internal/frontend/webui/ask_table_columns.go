@@ -36,6 +36,15 @@ type family struct {
 
 func (f family) control() string { return "family-" + strconv.Itoa(f.columns[0]) }
 
+// isFollowedBy reports whether a member with a menu of its own does what its family does. fed says
+// whether the user has chosen an input for the family.
+func (f family) isFollowedBy(choice string, fed bool) bool {
+	if f.field != "" {
+		return choice == columnFeeds+f.field
+	}
+	return fed && !strings.HasPrefix(choice, columnFeeds)
+}
+
 // families returns those of the table, in the order of their first columns.
 func (t *table) families() (list []family) {
 	m := t.brain.Manifest()
@@ -68,7 +77,11 @@ func (t *table) families() (list []family) {
 
 // isList reports whether a cell holds a whole array.
 func isList(cell string) bool {
-	elements, _ := ingest.Array(cell)
+	if strings.IndexAny(cell, "[{") == 0 {
+		return true
+	}
+
+	elements, _ := ingest.Flags(cell)
 	_, notNumber := ingest.Number(cell, '.')
 	return len(elements) > 1 && notNumber != nil
 }
@@ -90,29 +103,40 @@ func (t *table) assignColumns(values map[string]string) error {
 		return input, ok && slices.Contains(h.Fields, input)
 	}
 
+	var stems []string
 	ofFamily := make(map[int]string)
 	for _, f := range t.families() {
-		choice := values[f.control()]
-		if input, ok := chosenInput(choice); ok {
+		input, fed := chosenInput(values[f.control()])
+		if fed {
 			t.options.Columns[input] = f.stem
+			stems = append(stems, f.stem)
 		}
+
 		for _, i := range f.columns {
-			ofFamily[i] = choice
+			own := values[columnControl(i)]
+			undecided := own == "" && f.near == "" && h.Columns[i].Near != ""
+			if own == "" && !undecided || f.isFollowedBy(own, fed) {
+				ofFamily[i] = values[f.control()]
+			}
 		}
 	}
 
 	for i, c := range h.Columns {
-		if _, fed := chosenInput(ofFamily[i]); fed {
+		choice, follows := ofFamily[i]
+		if _, fed := chosenInput(choice); fed {
 			continue
 		}
+		if !follows {
+			choice = values[columnControl(i)]
+		}
 
-		choice := cmp.Or(values[columnControl(i)], ofFamily[i])
 		if input, ok := chosenInput(choice); ok {
 			if slices.ContainsFunc(h.Columns[:i], func(o client.Column) bool { return o.Name == c.Name }) {
 				return errSameName
 			}
 			t.options.Columns[input] = c.Name
-		} else if choice == columnStays {
+		} else if choice == columnStays || ingest.HasColumn(c.Name, stems) {
+			// An undecided column that is named like a stem would be used in place of its family.
 			t.options.Ignore = append(t.options.Ignore, c.Name)
 		}
 	}
@@ -132,13 +156,16 @@ func (t *table) freeInputs() []string {
 }
 
 // describeColumns makes a control for each family and each other column. The members of an unused
-// family have their own too, while a single value lacks a column.
+// family have their own too, while a single value lacks a column. So do those of a used one, if they
+// do not fit its array or have been set aside.
 func (s *Server) describeColumns(lang string, t *table, p client.Problem, view *tableView) {
 	h, free := t.header, t.freeInputs()
 	arrays := slices.DeleteFunc(slices.Clone(free), func(input string) bool {
 		return !isArray(t.brain.Manifest(), input)
 	})
 	texts := s.columnTexts(lang, t.brain, h.Fields)
+	kind := p.Values["kind"]
+	misfit := kind == rows.CodeElements || kind == rows.CodeDuplicateColumn
 
 	add := func(name, label string, c client.Column, offered []string) (stays bool) {
 		e := field{Name: name, ID: name, Value: columnStays}
@@ -148,7 +175,7 @@ func (s *Server) describeColumns(lang string, t *table, p client.Problem, view *
 			e.Value = columnFeeds + c.Field
 		case c.Near != "":
 			e.Value, e.Fault = "", s.words.text(lang, "table.near", texts[columnFeeds+c.Near])
-		case p.Values["kind"] == rows.CodeDuplicateColumn && p.Values["name"] == c.Name:
+		case kind == rows.CodeDuplicateColumn && p.Values["name"] == c.Name:
 			e.Value = ""
 		}
 
@@ -180,7 +207,17 @@ func (s *Server) describeColumns(lang string, t *table, p client.Problem, view *
 				view.Staying = append(view.Staying, all)
 			}
 		}
-		if isMember && f.field == "" && f.near == "" && len(free) > len(arrays) {
+
+		switch {
+		case !isMember:
+		case f.field == "" && f.near == "" && len(free) > len(arrays):
+			add(columnControl(i), label, c, free)
+		case f.field != "" && c.Field == "":
+			if add(columnControl(i), label, c, slices.Concat([]string{f.field}, free)) {
+				view.Staying = append(view.Staying, label)
+			}
+		case f.field != "" && misfit && len(f.columns) > 1:
+			c.Field = f.field
 			add(columnControl(i), label, c, free)
 		}
 	}

@@ -65,11 +65,72 @@ func TestFamilyOfColumnsIsChosenAtOnce(t *testing.T) {
 func TestNumberedColumnsCanFeedSingleInputs(t *testing.T) {
 	v := arrayVisitor(t)
 	page := v.chooseTable("list1,list2,q1,q2\n1 1 1,0 0 0,5,6\n")
+	if strings.Contains(page, "family-0") {
+		t.Errorf("columns that hold whole arrays are offered as a family: %s", page)
+	}
+
 	page = v.choose(page, "column-1", "to:x", "column-3", "to:weight")
 	v.wantRequests(`{"weight":6,"x":[0,0,0]}`)
 
 	v.choose(page)
 	v.wantRequests(`{"weight":6,"x":[0,0,0]}`)
+}
+
+func TestFamilyLeavesColumnsToOtherInputs(t *testing.T) {
+	v := arrayVisitor(t)
+	page := v.chooseTable("c0,c1,c2,c3\n0.1,0.2,0.3,4\n")
+	page = v.choose(page, "family-0", "to:x", "column-3", "to:weight")
+	v.wantRequests(`{"weight":4,"x":[0.1,0.2,0.3]}`)
+
+	v.choose(page)
+	v.wantRequests(`{"weight":4,"x":[0.1,0.2,0.3]}`)
+}
+
+func TestSurplusMemberOfAFamilyCanStay(t *testing.T) {
+	v := arrayVisitor(t)
+	page := v.chooseTable("x0,x1,x2,x3\n0.1,0.2,0.3,0.4\n")
+	if !strings.Contains(page, `name="column-0"`) {
+		t.Fatalf("the members have no menus: %s", page)
+	}
+
+	page = v.choose(page, "column-0", columnStays)
+	v.wantRequests(`{"x":[0.2,0.3,0.4]}`)
+
+	page = v.choose(page)
+	v.wantRequests(`{"x":[0.2,0.3,0.4]}`)
+
+	page = v.choose(page, "column-0", "to:x")
+	v.wantRequests()
+
+	v.choose(page, "column-3", columnStays)
+	v.wantRequests(`{"x":[0.1,0.2,0.3]}`)
+}
+
+func TestFamilyIsNotTakenForAColumnOfItsName(t *testing.T) {
+	v := arrayVisitor(t)
+	page := v.chooseTable("weigh,weigh0,weigh1,weigh2\n1 1 1,0.1,0.2,0.3\n")
+
+	v.choose(page, "family-1", "to:x")
+	v.wantRequests(`{"x":[0.1,0.2,0.3]}`)
+}
+
+func TestUndecidedMemberStaysUndecided(t *testing.T) {
+	v := arrayVisitor(t)
+	page := v.chooseTable("x0,x1,x2,weight1,weight2\n0.1,0.2,0.3,4,5\n")
+	v.wantRequests()
+
+	v.choose(page)
+	v.wantRequests()
+}
+
+func TestNumberedListsAreNoFamily(t *testing.T) {
+	v := arrayVisitor(t)
+	for _, cell := range []string{"true false true", "[1 nan 3]"} {
+		page := v.chooseTable("m1,m2\n" + cell + "," + cell + "\n")
+		if strings.Contains(page, "family-0") {
+			t.Errorf("columns with %s are a family", cell)
+		}
+	}
 }
 
 func TestFaultsOfArraysHaveTheNamesOfTheFile(t *testing.T) {
