@@ -74,14 +74,14 @@ it('marks an open label, aloud too, and offers no explanation that would fail', 
   })
 })
 
-it('says which version has answered, and that there is a newer one', async () => {
+it('says which version has answered, and that another is now active', async () => {
   await w.visit({}, async (page) => {
     await w.open(page, 'ask?brain=loan')
     // An empty custom section makes another version that computes the same.
     await appendFile(join(w.folder, 'loan.wasm'), Buffer.from([0, 2, 1, 0x78]))
     await register('--keep-previous')
 
-    const outdated = /Answered by version 1\.0\.0\. The Brain now has a newer version/
+    const outdated = /Answered by version 1\.0\.0\. Another version is now the active one/
     assert.equal(await ask(page, '4200', '1300'), 'affordable')
     assert.match(await page.innerText(single), outdated)
 
