@@ -3,7 +3,7 @@
 set -euo pipefail
 
 if [[ ! -f "$DATA/tables/ames.csv" ]] || ! "$PYTHON" -c 'import catboost, lightgbm, skl2onnx, xgboost'; then
-  echo 'test-survey: skipped: it needs "make python-env", and the tables of docs/benchmarks/long-blocks.md in DATA'
+  echo 'test-survey: skipped: it needs "make python-env", and the tables of docs/benchmarks/sealed.md in DATA'
   exit 0
 fi
 go build -o bin/cerberus ./cmd/cerberus

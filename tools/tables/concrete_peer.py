@@ -1,6 +1,6 @@
-"""Measure Concrete ML for measure.py, which runs this script with that package's interpreter.
+"""Measure Concrete ML for compare.py, which runs this script with that package's interpreter.
 
-usage: concrete_peer.py ROWS.npz RESULTS.json
+usage: concrete_peer.py ROWS.npz RESULTS.json MODEL...
 """
 
 import json
@@ -17,7 +17,7 @@ from sklearn.preprocessing import StandardScaler
 from xgboost import XGBClassifier
 
 
-def measure(model: Any, plain: Any, x: Any, rest: Any, truth: Any, rows: int) -> dict[str, Any]:
+def measure(model: Any, plain: Any, x: Any, rest: Any, rows: int) -> dict[str, Any]:
     """Time some encrypted rows, and compare the quantised model with plain on all rows."""
     circuit = model.compile(x)
     circuit.keygen()
@@ -33,26 +33,35 @@ def measure(model: Any, plain: Any, x: Any, rest: Any, truth: Any, rows: int) ->
         "rows": rows,
         "node_s": round(seconds / rows, 4),
         "same_labels": round(float(np.mean(labels == plain.predict(rest))), 4),
-        "accuracy": round(float(np.mean(labels == truth)), 4),
     }
 
 
-def main(source: str, output: str) -> None:
-    """Train the models on the rows in source, and write their results."""
-    x, y, rest, truth = np.load(source).values()
+def linear(x: Any, y: Any, rest: Any) -> dict[str, Any]:
+    """Convert a logistic regression."""
     scale = StandardScaler().fit(x).transform
-    linear = LogisticRegression(max_iter=500).fit(scale(x), y)
-    model = private.LogisticRegression.from_sklearn_model(linear, scale(x))
-    results = {"logistic regression": measure(model, linear, scale(x), scale(rest), truth, 200)}
+    plain = LogisticRegression(max_iter=500).fit(scale(x), y)
+    model = private.LogisticRegression.from_sklearn_model(plain, scale(x))
+    return measure(model, plain, scale(x), scale(rest), 200)
 
-    small = {"n_estimators": 20, "max_depth": 3, "n_jobs": 1}
-    model = private.XGBClassifier(n_bits=6, **small).fit(x, y)
-    results["small XGBoost"] = measure(model, XGBClassifier(**small).fit(x, y), x, rest, truth, 5)
 
-    trees = XGBClassifier(n_jobs=1, random_state=3).fit(x, y)
-    model = private.XGBClassifier.from_sklearn_model(trees, x)
-    results["XGBoost"] = measure(model, trees, x, rest, truth, 1)
-    Path(output).write_text(json.dumps(results))
+def small_trees(x: Any, y: Any, rest: Any) -> dict[str, Any]:
+    """Train small trees on quantised inputs."""
+    settings = {"n_estimators": 20, "max_depth": 3, "n_jobs": 1}
+    model = private.XGBClassifier(n_bits=6, **settings).fit(x, y)
+    return measure(model, XGBClassifier(**settings).fit(x, y), x, rest, 3)
+
+
+def default_trees(x: Any, y: Any, rest: Any) -> dict[str, Any]:
+    """Convert a default XGBoost."""
+    plain = XGBClassifier(n_jobs=1, random_state=3).fit(x, y)
+    return measure(private.XGBClassifier.from_sklearn_model(plain, x), plain, x, rest, 1)
+
+
+def main(source: str, output: str, *names: str) -> None:
+    """Train the named models on the rows in source, and write their results."""
+    models = {"logistic regression": linear, "small XGBoost": small_trees, "XGBoost": default_trees}
+    rows = list(np.load(source).values())
+    Path(output).write_text(json.dumps({name: models[name](*rows) for name in names}))
 
 
 if __name__ == "__main__":

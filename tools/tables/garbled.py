@@ -18,8 +18,8 @@ from typing import Any, NamedTuple
 import numpy as np
 import present
 from present import duration, rough
-from samples import MODELS, Sample
-from serving import Buyer, Vendor, loopback_bytes, shared_keys
+from samples import Sample
+from serving import SHARED_KEYS, Buyer, Vendor, loopback_bytes
 
 HEADER = "case | protocol | node | client | latency | 99th percentile | traffic | largest error"
 
@@ -27,6 +27,8 @@ HEADER = "case | protocol | node | client | latency | 99th percentile | traffic 
 TAIL_CALLS = 100
 # The calls with --record, and those without it.
 RECORDED_CALLS = 300
+# The calls for each number of callers, with and without their isolation.
+ISOLATED_CALLS = {1: 200, 64: 640}
 
 
 class Case(NamedTuple):
@@ -36,7 +38,6 @@ class Case(NamedTuple):
     # The number of calls with CKKS, and with garbled rows.
     calls: tuple[int, int]
     callers: int = 1
-    rows: int = 1
     model: str = "xgb"
     bits_per_second: float = 0
 
@@ -45,8 +46,6 @@ CASES = {
     "row": Case("XGBoost, 1 caller", (100, 300)),
     "link": Case("XGBoost, 1 caller at 100 Mbit/s", (7, 21), bits_per_second=100e6),
     "first": Case("XGBoost, a new client's first row", (1, 1)),
-    "callers10": Case("XGBoost, 10 callers", (100, 500), callers=10),
-    "table": Case("XGBoost, 100 rows in one call", (1, 2), rows=100),
     "callers100": Case("XGBoost, 100 callers", (300, 500), callers=100),
     "catboost": Case("CatBoost, 1 caller", (3, 30), model="cat"),
 }
@@ -95,11 +94,11 @@ def settle(buyer: Buyer) -> Any:
     return np.array([buyer.vendor.cpu_seconds(), buyer.cpu_seconds(), buyer.traffic()])
 
 
-def load(model: Model, buyer: Buyer, case: Case, count: int) -> Figures:
+def load(model: Model, buyer: Buyer, callers: int, count: int) -> Figures:
     """Measure a number of calls."""
     before = settle(buyer)
-    with ThreadPoolExecutor(case.callers) as pool:
-        calls = list(pool.map(lambda _: model.call(buyer, case.rows), range(count)))
+    with ThreadPoolExecutor(callers) as pool:
+        calls = list(pool.map(lambda _: model.call(buyer), range(count)))
 
     node, client, traffic = (settle(buyer) - before) / count
     return Figures(node, client, statistics.median(call.seconds for call in calls), traffic, calls)
@@ -126,10 +125,9 @@ class Side:
 
     def __init__(self, stack: ExitStack, program: str, model: Model, garbled: str) -> None:
         self.model = model
-        self.flags = [f"--garbled={garbled}", *shared_keys(program)]
+        self.flags = [f"--garbled={garbled}", SHARED_KEYS]
         self.vendor = Vendor(stack, program, model.module)
         self.buyer = Buyer(stack, self.vendor, self.vendor.sell(), flags=self.flags)
-        self._blocks_ready = False
         model.call(self.buyer)
         settle(self.buyer)
 
@@ -143,48 +141,27 @@ class Side:
                 home = self.vendor.sell()
                 remote = Buyer(stack, self.vendor, home, case.bits_per_second, self.flags)
                 self.model.call(remote)
-                return load(self.model, remote, case, count)
+                return load(self.model, remote, case.callers, count)
 
-        if case.rows * case.callers >= 100 and not self._blocks_ready:
-            self.model.call(self.buyer, 100)
-            self._blocks_ready = True
-        return load(self.model, self.buyer, case, count)
-
-    def memory(self, rows: int) -> str:
-        """Return a table of the resident memory during each fifth of some rows of four callers."""
-
-        def sample(_: int) -> list[int]:
-            self.model.call(self.buyer)
-            return [self.vendor.resident_bytes(), self.buyer.resident_bytes()]
-
-        with ThreadPoolExecutor(4) as pool:
-            samples = np.array(list(pool.map(sample, range(rows)))) / 1e6
-
-        lines = []
-        done = 0
-        for part in np.array_split(samples, 5):
-            done += len(part)
-            cells = [f"{f(side):,.0f} MB" for side in part.T for f in (np.median, np.max)]
-            lines.append([f"{done:,}", *cells])
-        return present.table("up to row | node, median | largest | client, median | largest", lines)
+        if case.callers > 1:
+            self.model.call(self.buyer, case.callers)  # This prepares the Plan for blocks.
+        return load(self.model, self.buyer, case.callers, count)
 
 
-def compare(title: str, old: Figures, new: Figures) -> list[list[str]]:
-    """Return the table's lines for a case."""
+def protocols(figures: Figures) -> str:
+    """Return the protocols that have answered."""
+    return ", ".join(sorted(set().union(*(call.protocols for call in figures.calls))))
 
-    def cells(f: Figures) -> list[str]:
-        protocols = sorted(set().union(*(call.protocols for call in f.calls)))
-        times = map(duration, (f.node, f.client, f.latency))
-        error = max(call.error for call in f.calls)
-        shown = rough(error) if error >= 1e-6 else "< 0.000001"
-        traffic = f"{rough(f.traffic / 1e6)} MB"
 
-        seconds = [call.seconds for call in f.calls]
-        tail = duration(float(np.quantile(seconds, 0.99))) if len(seconds) >= TAIL_CALLS else ""
-        return [", ".join(protocols), *times, tail, traffic, shown]
+def cells(figures: Figures) -> list[str]:
+    """Return the cells for one protocol in a case."""
+    times = map(duration, (figures.node, figures.client, figures.latency))
+    error = max(call.error for call in figures.calls)
+    shown = rough(error) if error >= 1e-6 else "< 0.000001"
 
-    gains = [f"**{rough(a / b)}**" for a, b in zip(old[:4], new[:4], strict=True)]
-    return [[title, *cells(old)], ["", *cells(new)], ["", "gain", *gains[:3], "", gains[3], ""]]
+    seconds = [call.seconds for call in figures.calls]
+    tail = duration(float(np.quantile(seconds, 0.99))) if len(seconds) >= TAIL_CALLS else ""
+    return [protocols(figures), *times, tail, f"{rough(figures.traffic / 1e6)} MB", shown]
 
 
 def measure_model(name: str, options: argparse.Namespace, directory: Path) -> list[list[str]]:
@@ -198,10 +175,33 @@ def measure_model(name: str, options: argparse.Namespace, directory: Path) -> li
     with ExitStack() as stack:
         sides = [Side(stack, options.program, model, mode) for mode in ("never", "always")]
         for case in cases:
-            old, new = (side.run(case, n) for side, n in zip(sides, case.calls, strict=True))
-            lines += compare(case.title, old, new)
-            print(*map(" | ".join, lines[-3:]), sep="\n", file=sys.stderr)
+            for side, count in zip(sides, case.calls, strict=True):
+                lines.append([case.title if side is sides[0] else "", *cells(side.run(case, count))])
+                print(" | ".join(lines[-1]), file=sys.stderr)
     return lines
+
+
+def measure_isolation(options: argparse.Namespace, directory: Path) -> str:
+    """Return a table of the default server, and of one whose callers share keys and blocks."""
+    lines = []
+    for name in ("linear", "small"):
+        model = Model(name, options.data, options.program, directory)
+        with ExitStack() as stack:
+            vendor = Vendor(stack, options.program, model.module)
+            buyers = {
+                server: Buyer(stack, vendor, vendor.sell(), flags=flags)
+                for server, flags in (("default", []), ("confidential", [SHARED_KEYS]))
+            }
+
+            for callers, count in ISOLATED_CALLS.items():
+                for server, buyer in buyers.items():
+                    load(model, buyer, callers, 2 * callers)
+                    figures = load(model, buyer, callers, count)
+                    case = [model.title, str(callers), server, protocols(figures)]
+                    times = map(duration, (figures.node, figures.client))
+                    lines.append([*case, *times, f"{rough(figures.traffic / 1e3)} KB"])
+
+    return present.table("model | callers | server | protocol | node | client | traffic", lines)
 
 
 def measure_recording(options: argparse.Namespace, directory: Path) -> str:
@@ -225,19 +225,17 @@ def measure_recording(options: argparse.Namespace, directory: Path) -> str:
         raise RuntimeError(f"{1 + RECORDED_CALLS} calls have left {len(sizes)} quotes")
 
     plain, recorded = np.median(seconds, axis=0)
-    cells = [duration(plain), duration(recorded), f"**{recorded / plain:.2f}**"]
-    header = "case | without | with `--record` | ratio | file"
-    return present.table(header, [[CASES["row"].title, *cells, f"{rough(max(sizes) / 1e6)} MB"]])
+    costs = [duration(recorded - plain), f"{recorded / plain:.2f}", f"{rough(max(sizes) / 1e6)} MB"]
+    return present.table("case | added latency | ratio | file", [[CASES["row"].title, *costs]])
 
 
 def parse_arguments() -> argparse.Namespace:
     """Parse the command line."""
-    names = [*CASES, "memory", "record"]
+    names = [*CASES, "isolation", "record"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the cerberus to measure")
     parser.add_argument("data", help="a directory with spambase-train.csv")
     parser.add_argument("--cases", nargs="+", choices=names, default=names, help="default: all")
-    parser.add_argument("--memory-rows", type=int, default=1500, help="default: %(default)s")
     parser.add_argument("--models", type=Path, help="a directory that keeps the exported models")
     parser.add_argument("--page", type=Path, help="a page whose tables are to be replaced")
     return parser.parse_args()
@@ -249,14 +247,13 @@ def main() -> None:
     tables = {}
     with ExitStack() as stack:
         directory = options.models or Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        lines = [line for name in MODELS for line in measure_model(name, options, directory)]
+        names = dict.fromkeys(case.model for case in CASES.values())
+        lines = [line for name in names for line in measure_model(name, options, directory)]
         if lines:
             tables["costs"] = present.table(HEADER, lines)
 
-        if "memory" in options.cases:
-            model = Model("xgb", options.data, options.program, directory)
-            side = Side(stack, options.program, model, "always")
-            tables["memory"] = side.memory(options.memory_rows)
+        if "isolation" in options.cases:
+            tables["isolation"] = measure_isolation(options, directory)
 
         if "record" in options.cases:
             tables["record"] = measure_recording(options, directory)

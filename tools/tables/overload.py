@@ -1,4 +1,4 @@
-"""Measure `cerberus serve` below and beyond its capacity, beside a reference program.
+"""Measure `cerberus serve` beyond its capacity.
 
 The script prints a Markdown table, and fails if a score is outside its stated error. It needs
 Linux and the packages that measure.py needs. Without --mbit, the machine must be idle.
@@ -20,7 +20,7 @@ from callers import Call, burst
 from daemons import PATIENCE, Daemon, workspace
 from deployment import API_KEY, Cluster
 from samples import MODELS, Sample
-from serving import QUOTA, shared_keys
+from serving import QUOTA, SHARED_KEYS
 
 # The seconds for which a caller waits.
 TIMEOUT = 10
@@ -50,15 +50,15 @@ class Bench:
         rows = self.source.choices(range(len(self.model.rows)), k=self.options.rows)
         return Call(self.model, rows, keyed=False)
 
-    def serve(self, stack: ExitStack, program: str, *flags: str) -> Daemon:
+    def serve(self, stack: ExitStack, *flags: str) -> Daemon:
         """Start a server, and score enough rows for each member to have loaded the model."""
         cluster = self.cluster
         server = Daemon(stack, cluster.directory, "server", tls=False)
         server.variables = {"CERBERUS_API_KEY": API_KEY}
-        server.command = [str(Path(program).resolve()), "serve", self.model.name, *flags]
+        server.command = [str(Path(self.options.program).resolve()), "serve", self.model.name, *flags]
         server.command += [f"--listen={server.address}", f"--node={cluster.urls}"]
         server.command += [f"--home=server{server.port}", "--identity=buyer/identity.key"]
-        server.command += ["--max-price=1", f"--budget={QUOTA}", *shared_keys(program)]
+        server.command += ["--max-price=1", f"--budget={QUOTA}", SHARED_KEYS]
         if self.model.garbled:
             server.command.append(f"--garbled={self.options.garbled}")
 
@@ -68,10 +68,10 @@ class Bench:
             self.new_call().attempt(server, PATIENCE)
         return server
 
-    def capacity(self, program: str) -> float:
+    def capacity(self) -> float:
         """Return the calls a second that patient callers get, who each ask again at once."""
         with ExitStack() as stack:
-            server = self.serve(stack, program)
+            server = self.serve(stack)
             start = time.monotonic() + RAMP
             end: float = start + self.options.seconds
             calls: list[Call] = []
@@ -87,23 +87,11 @@ class Bench:
             server.send_signal(signal.SIGTERM)
         return sum(start < call.finished <= end for call in calls) / (end - start)
 
-    def light_load(self, program: str, rate: float) -> Figures:
-        """Measure the latency of some calls a second."""
-        with ExitStack() as stack:
-            server = self.serve(stack, program, "--queue-timeout=2s")
-            calls = burst(server, self.new_call, rate, self.options.seconds, TIMEOUT)
-            server.send_signal(signal.SIGTERM)
-
-        return {
-            "calls without an answer": f"{sum(not c.answers for c in calls)} of {len(calls)}",
-            "median latency": f"{1000 * statistics.median(c.seconds for c in calls):.0f} ms",
-        }
-
-    def overload(self, program: str, capacity: float, factor: float) -> Figures:
+    def overload(self, capacity: float, factor: float) -> Figures:
         """Measure a lasting overload, and then the recovery under a light load."""
         seconds = self.options.seconds
         with ExitStack() as stack:
-            server = self.serve(stack, program, "--queue-timeout=2s")
+            server = self.serve(stack, "--queue-timeout=2s")
             counted = self.cluster.counted(self.model)
 
             start = time.monotonic()
@@ -131,12 +119,13 @@ class Bench:
         usual = min(call.seconds for call in light)
         troubled = [call.started for call in light if not call.seconds < usual + 2]
         return {
-            "capacity that arrives in time": f"{in_time / capacity:.0%}",
+            "load": f"{factor:g} \N{MULTIPLICATION SIGN} {capacity * self.options.rows:.1f} rows/s",
+            "capacity that arrives in time": f"{100 * in_time / capacity:.0f} %",
             "paid rows that do not": f"{wasted} of {paid}",
             "median latency": f"{statistics.median(answered or [0]):.1f} s",
             "refusals within 0.5 s": f"{sum(after < 0.5 for after in refusals)} of {len(refusals)}",
             "recovery": f"{max([end, *troubled]) - end:.1f} s",
-            "CPU time that the callers take": f"{own_share:.0%}",
+            "callers' share of the CPUs": f"{100 * own_share:.0f} %",
         }
 
 
@@ -144,28 +133,24 @@ def parse_arguments() -> argparse.Namespace:
     """Parse the command line."""
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
-    add("program", help="the cerberus to measure, which also runs the nodes")
+    add("program", help="the cerberus to measure")
     add("data", help="a directory with spambase-train.csv")
-    add("--reference", help="another cerberus, whose server is measured as well")
     add("--model", choices=list(MODELS), default="small")
     add("--garbled", choices=["always", "auto", "never"], default="always")
     add("--mbit", type=float, default=0, help="the rate of each node's link; default: no limit")
     add("--rows", type=int, default=1, help="the rows of a call")
     add("--callers", type=int, default=32, help="the callers that measure the capacity")
-    add("--capacity", type=float, help="the calls a second that count as it; default: measured")
-    add("--loads", type=float, nargs="+", default=[LIGHT, 2, 5], help="multiples of the capacity")
+    add("--loads", type=float, nargs="+", default=[2, 5], help="multiples of the capacity")
     add("--seconds", type=float, default=25, help="the duration of each measurement")
     add("--models", type=Path, help="a directory that keeps the exported models")
+    add("--page", type=Path, help="a page whose table for links, or for CPUs, is to be replaced")
     return parser.parse_args()
 
 
 def main() -> None:
-    """Run each load with each program, and print their table."""
+    """Run each load, and print their table."""
     options = parse_arguments()
-    programs = {"reference": options.reference, "current": options.program}
-    programs = {name: program for name, program in programs.items() if program}
-
-    lines = []
+    loads = []
     with workspace() as directory, ExitStack() as stack:
         model = Sample(options.model, options.data, options.program, options.models or directory)
 
@@ -174,21 +159,15 @@ def main() -> None:
         bench = Bench(cluster, model, options)
         cluster.limit(1e6 * options.mbit)
 
-        capacity = options.capacity or bench.capacity(options.reference or options.program)
-        print(f"capacity: {capacity * options.rows:.1f} rows a second", flush=True)
-
+        capacity = bench.capacity()
         for load in options.loads:
-            columns = [
-                bench.overload(program, capacity, load)
-                if load > 1
-                else bench.light_load(program, load * capacity)
-                for program in programs.values()
-            ]
-            print(time.strftime("%X"), load, columns, file=sys.stderr)
-            for i, figure in enumerate(columns[0]):
-                lines.append(["" if i else f"{load:g}", figure, *(c[figure] for c in columns)])
+            loads.append(bench.overload(capacity, load))
+            print(time.strftime("%X"), loads[-1], file=sys.stderr)
 
-    print(present.table(" | ".join(["load", "figure", *programs]), lines))
+    table = present.table(" | ".join(loads[0]), [list(figures.values()) for figures in loads])
+    print(table)
+    if options.page:
+        present.update(options.page, **{"links" if options.mbit else "cpus": table})
 
 
 if __name__ == "__main__":

@@ -1,12 +1,9 @@
-"""Write the tables of main-job.md and tables.svg from tables.json.
-
-usage: present.py DIRECTORY
-"""
+"""Format figures, and write them into the pages of the benchmarks."""
 
 import json
 import math
 import re
-import sys
+import time
 from pathlib import Path
 from typing import Any
 
@@ -27,77 +24,97 @@ def table(header: str, rows: list[list[str]]) -> str:
     return "".join(f"| {line} |\n" for line in lines)
 
 
-def costs(record: dict[str, Any]) -> str:
+def percent(share: float) -> str:
+    """Format a share."""
+    return f"{100 * share:.1f} %"
+
+
+def row_costs(run: dict[str, Any], *times: str) -> list[str]:
+    """Return the cells for some times of a row, and for its traffic."""
+    return [*(duration(run[key]) for key in times), f"{rough(run['bytes'] / 1e3)} KB"]
+
+
+def costs(results: dict[str, Any]) -> str:
     """Return the table of all sealed models."""
     rows = [
         [
             "" if i else name,
             f"{run['rows']:,}",
-            *(duration(run[key]) for key in ("node_s", "client_s", "wall_s")),
-            f"{rough(run['bytes'] / 1e3)} KB",
+            *row_costs(run, "node_s", "client_s", "wall_s"),
+            *(f"{run[key] / 1e9:.1f} GB" for key in ("node_peak_bytes", "client_peak_bytes")),
             rough(run["error_max"]),
-            rough(run["stated_max"]),
+            percent(run["same_labels"]),
         ]
-        for name, runs in record["cerberus"].items()
+        for name, runs in results.items()
         for i, run in enumerate(runs)
     ]
-    header = "model | rows | node | client | wall time | traffic | largest error | largest stated"
-    return table(header, rows)
+    header = "model | rows | node | client | wall time | traffic | node's peak | client's peak"
+    return table(header + " | largest error | same labels", rows)
 
 
-def comparison(record: dict[str, Any]) -> str:
-    """Return the table of the models that Concrete ML has run."""
-    rows = []
-    for name, peer in record["concrete_ml"].items():
-        alone, _, long, *_ = record["cerberus"][name]
-        for tool, one, many in (
-            ("cerberus", alone, long),
-            (f"Concrete ML {peer['version']}", peer, peer),
-        ):
-            times = [duration(run["node_s"]) for run in (one, many)]
-            shares = [f"{100 * many[key]:.2f} %" for key in ("same_labels", "accuracy")]
-            rows.append([f"{name}, {tool}", *times, *shares])
-    return table("model | one row | a row of a long table | same labels | accuracy", rows)
+def reasons(report: dict[str, Any]) -> str:
+    """Return the table of an import's comparison of reasons with TreeSHAP."""
+    shares = ("same_first", "same_list", "shorter_list", "wrong_sign", "unexplained")
+    others = ("fit_error", "largest_error", "imitation_speedup")
+    cells = [percent(report[key]) for key in shares] + [rough(report[key]) for key in others]
+    return table(" | ".join(f"`{key}`" for key in shares + others), [cells])
 
 
-def two_party(record: dict[str, Any]) -> str:
+def tenseal(run: dict[str, Any]) -> str:
+    """Return the table of TenSEAL."""
+    cells = [*row_costs(run, "node_s", "client_s"), rough(run["error_max"])]
+    header = "program | vendor | buyer | traffic | largest error"
+    return table(header, [[f"TenSEAL {run['version']}", *cells]])
+
+
+def concrete(results: dict[str, Any]) -> str:
+    """Return the table of Concrete ML."""
+    rows = [
+        [name, str(run["rows"]), duration(run["node_s"]), percent(run["same_labels"])]
+        for name, run in results.items()
+    ]
+    return table("model | encrypted rows | server | same labels", rows)
+
+
+def spu(results: dict[str, Any]) -> str:
     """Return the table of SecretFlow's SPU."""
     rows = [
         [
             "" if i else name,
             str(run["rows"]),
-            *(duration(run[key]) for key in ("node_s", "client_s", "wall_s")),
-            f"{rough(run['bytes'] / 1e3)} KB",
+            *row_costs(run, "node_s", "client_s", "wall_s"),
             duration(run["first_call_s"]),
+            rough(run["margin_error_max"]),
         ]
         for name in ("secret trees", "public splits")
-        for i, run in enumerate(record["spu"][name])
+        for i, run in enumerate(results[name])
     ]
-    return table("program | rows | vendor | buyer | wall time | traffic | first call", rows)
+    header = "program | rows | vendor | buyer | wall time | traffic | first call | largest error"
+    return table(header, rows)
 
 
-def plot(record: dict[str, Any]) -> str:
+def plot(figures: dict[str, Any]) -> str:
     """Return an SVG of the server's time against the share of changed labels."""
     left, right, top, bottom = 70, 730, 50, 290
     shapes = []
 
     def at(seconds: float, changed: float) -> tuple[float, float]:
-        x = left + (math.log10(seconds) + 4) / 7 * (right - left)
+        x = left + (math.log10(seconds) + 5) / 8 * (right - left)
         return round(x, 1), round(bottom - changed / 0.08 * (bottom - top), 1)
 
     def text(x: float, y: float, words: str, style: str = "") -> None:
         shapes.append(f'<text x="{x}" y="{y}"{style}>{words}</text>')
 
-    for power, name in enumerate(["0.1 ms", "1 ms", "10 ms", "0.1 s", "1 s", "10 s", "100 s"], -4):
+    for power in range(-5, 4):
         x, _ = at(10.0**power, 0)
         shapes.append(f'<path d="M{x} {top}V{bottom}" stroke="#e3e7ed"/>')
-        text(x, bottom + 28, name)
-    for percent in range(0, 9, 2):
-        _, y = at(1, percent / 100)
+        text(x, bottom + 28, duration(10.0**power))
+    for share in range(0, 9, 2):
+        _, y = at(1, share / 100)
         shapes.append(f'<path d="M{left} {y}H{right}" stroke="#e3e7ed"/>')
-        text(left - 24, y + 5, f"{percent} %")
-    ours = {name: runs[2] for name, runs in record["cerberus"].items()}
-    theirs = record["concrete_ml"]
+        text(left - 24, y + 5, f"{share} %")
+    ours = {name: runs[0] for name, runs in figures["cerberus"].items()}
+    theirs = figures["concrete"]
     for row, (tool, colour, points) in enumerate(
         [("cerberus, sealed", "#1f5fbf", ours), ("Concrete ML", "#b3541e", theirs)]
     ):
@@ -129,13 +146,27 @@ def update(page: Path, **blocks: str) -> None:
     page.write_text(text, encoding="utf-8")
 
 
-def write(directory: Path) -> None:
-    """Update the page and the plot in a directory."""
-    record = json.loads((directory / "tables.json").read_text())
-    tables = {"costs": costs(record), "comparison": comparison(record), "spu": two_party(record)}
-    update(directory / "main-job.md", **tables)
-    (directory / "tables.svg").write_text(plot(record), encoding="utf-8")
+def record(directory: Path, part: str, results: dict[str, Any]) -> None:
+    """Add results to a part of tables.json, and update sealed.md and the plot from that file."""
+    print(json.dumps({part: results}), flush=True)
 
+    file = directory / "tables.json"
+    figures = json.loads(file.read_text()) if file.exists() else {}
+    cpus = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    figures |= {"date": time.strftime("%Y-%m-%d"), "machine": f"{len(cpus)} x {cpus[0]}"}
 
-if __name__ == "__main__":
-    write(Path(sys.argv[1]))
+    rounded = json.loads(json.dumps(results), parse_float=lambda text: float(f"{float(text):.4g}"))
+    figures[part] = figures.get(part, {}) | rounded
+    file.write_text(json.dumps(figures, indent=2) + "\n")
+
+    formats = {
+        "cerberus": costs,
+        "reasons": reasons,
+        "tenseal": tenseal,
+        "concrete": concrete,
+        "spu": spu,
+    }
+    update(directory / "sealed.md", **{part: formats[part](figures[part])})
+
+    if "concrete" in figures and set(figures["concrete"]) <= set(figures.get("cerberus", {})):
+        (directory / "tables.svg").write_text(plot(figures), encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Measure `cerberus serve` under faults and mixed load, beside a reference program.
+"""Measure `cerberus serve` under faults and mixed load.
 
 The script prints a Markdown table, and fails if a score is outside its stated error. It needs an
 idle Linux machine, nginx, redis-server, openssl, and the packages that measure.py needs.
@@ -15,16 +15,14 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple
 
-import numpy as np
 import present
 from callers import Call, Callers
 from daemons import PATIENCE, Daemon, poll, wait_for, workspace
 from deployment import Cluster, Deployment
 from present import duration, rough
-from samples import MODELS, Sample
-from serving import shared_keys
+from samples import Sample
+from serving import SHARED_KEYS
 
 # The seconds after which the benchmark stops waiting for the end of an outage.
 OUTAGE_LIMIT = 20
@@ -38,23 +36,13 @@ TABLE_ROWS = 4000
 Figures = dict[str, str]
 
 
-class Counters(NamedTuple):
-    """Totals of all members and of the callers, or their growth during a period."""
-
-    receipts: float
-    minutes: float
-    rows: float
-    requests: float
-    quota_requests: float
-
-
 def outage(seconds: float) -> str:
     """Format the duration of a call that may have been abandoned."""
     return duration(seconds) if seconds < OUTAGE_LIMIT else f"> {OUTAGE_LIMIT} s"
 
 
 class Side:
-    """One program's deployment. Calls go straight to a replica, so nginx hides no delay."""
+    """A deployment. Calls go straight to a replica, so nginx hides no delay."""
 
     def __init__(self, deployment: Deployment) -> None:
         self.deployment = deployment
@@ -89,7 +77,7 @@ class Side:
     def member_fault(self, number: signal.Signals, *, leads: bool) -> Figures:
         """Cause a fault during the calls of each model in turn."""
         return {
-            f"slowest row, {MODELS[model.name]}": outage(self.interrupt(model, number, leads=leads))
+            f"slowest row, {model.title}": outage(self.interrupt(model, number, leads=leads))
             for model in self.deployment.models
         }
 
@@ -169,49 +157,9 @@ class Side:
             "the large call": duration(table.seconds),
         }
 
-    def steady_load(self) -> Figures:
-        """Count the requests to members and the receipts during ten calls a second."""
-        # The reference keeps no session between calls, so a short period shows its rates.
-        period = 5 if self.cluster.legacy else 60
-
-        with Callers(self.replica, PATIENCE) as callers:
-            callers.pace(10, partial(callers.call, self.linear, self.source))
-            readings = [self.read_counters(callers)]
-            for _ in range(2):
-                time.sleep(period)
-                readings.append(self.read_counters(callers))
-
-            callers.stop()
-            wait_for("the last answers", callers.idle)
-
-        first, second = (Counters(*growth) for growth in np.diff(readings, axis=0))
-        return {
-            "requests a row": f"{second.requests / second.rows:.2f}",
-            "`GetQuota` requests a row": f"{second.quota_requests / second.rows:.2f}",
-            "receipts in the first minute": f"{first.receipts / first.minutes:,.0f}",
-            "receipts in the second minute": f"{second.receipts / second.minutes:,.0f}",
-            "median latency": duration(statistics.median(call.seconds for call in callers.calls)),
-        }
-
-    def read_counters(self, callers: Callers) -> Counters:
-        """Return the totals so far."""
-
-        def requests(methods: str) -> float:
-            series = f'cerberus_requests_total.procedure="[^"]*/(?:{methods})"'
-            return sum(node.metric(series) for node in self.cluster.nodes)
-
-        return Counters(
-            receipts=self.cluster.invoice(self.linear).receipts,
-            minutes=time.monotonic() / 60,
-            rows=sum(len(call.answers) for call in callers.calls),
-            requests=requests("Run|Pay|CloseSession"),
-            quota_requests=requests("GetQuota"),
-        )
-
 
 # The cases run in this order. The last one changes the price, and stops the replicas.
 CASES: dict[str, tuple[str, Callable[[Side], Figures]]] = {
-    "steady": ("ten calls a second", Side.steady_load),
     "table": (f"a row behind {TABLE_ROWS:,}", Side.behind_table),
     "freeze": ("a member freezes", lambda s: s.member_fault(signal.SIGSTOP, leads=False)),
     "freeze-leader": ("the leader freezes", lambda s: s.member_fault(signal.SIGSTOP, leads=True)),
@@ -221,33 +169,19 @@ CASES: dict[str, tuple[str, Callable[[Side], Figures]]] = {
 }
 
 
-def measure_program(
-    program: str, models: list[Sample], cases: list[str], *, legacy: bool
-) -> dict[str, Figures]:
-    """Run the chosen cases on a new deployment, and return their figures by title."""
-    if legacy:
-        models = [model for model in models if not model.garbled]
-
-    results = {}
+def measure(program: str, models: list[Sample], cases: list[str]) -> str:
+    """Run the chosen cases on a new deployment, and return their table."""
+    lines = []
     with workspace() as directory, ExitStack() as stack:
-        cluster = Cluster(stack, directory, program, legacy=legacy)
-        side = Side(Deployment(stack, cluster, models, flags=shared_keys(program)))
+        cluster = Cluster(stack, directory, program)
+        side = Side(Deployment(stack, cluster, models, flags=[SHARED_KEYS]))
         side.warm_up(side.linear)
         for name, (title, run) in CASES.items():
             if name in cases:
-                results[title] = run(side)
-                print(time.strftime("%X"), program, title, results[title], file=sys.stderr)
-    return results
-
-
-def compare(columns: dict[str, dict[str, Figures]]) -> str:
-    """Return a table with a column for each program."""
-    lines = []
-    for title, figures in columns["current"].items():
-        for i, figure in enumerate(figures):
-            values = [results[title].get(figure, "") for results in columns.values()]
-            lines.append(["" if i else title, figure, *values])
-    return present.table(" | ".join(["case", "figure", *columns]), lines)
+                figures = run(side)
+                print(time.strftime("%X"), title, figures, file=sys.stderr)
+                lines += [["" if i else title, *item] for i, item in enumerate(figures.items())]
+    return present.table("case | figure | time", lines)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -256,7 +190,6 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the cerberus to measure")
     parser.add_argument("data", help="a directory with spambase-train.csv")
-    parser.add_argument("--reference", help="a cerberus without failover, to measure as well")
     parser.add_argument("--cases", nargs="+", choices=names, default=names, help="default: all")
     parser.add_argument("--models", type=Path, help="a directory that keeps the exported models")
     parser.add_argument("--page", type=Path, help="a page whose table is to be replaced")
@@ -266,18 +199,11 @@ def parse_arguments() -> argparse.Namespace:
 def main() -> None:
     """Run the chosen cases, and print their table."""
     options = parse_arguments()
-    programs = {"reference": options.reference, "current": options.program}
-
     with workspace() as directory:
         cache = options.models or directory
         models = [Sample(name, options.data, options.program, cache) for name in ("linear", "xgb")]
-        columns = {
-            name: measure_program(program, models, options.cases, legacy=name == "reference")
-            for name, program in programs.items()
-            if program
-        }
+        table = measure(options.program, models, options.cases)
 
-    table = compare(columns)
     print(table)
     if options.page:
         present.update(options.page, figures=table)

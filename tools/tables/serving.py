@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,9 @@ from daemons import cpu_seconds
 from throttle import Link, throttle
 
 QUOTA = 1_000_000
+
+# With this flag, the callers of a server share keys and blocks.
+SHARED_KEYS = "--confidential-results"
 
 
 class Process:
@@ -42,11 +46,6 @@ class Process:
         """Return the user and system time so far."""
         return cpu_seconds(self.child.pid)
 
-    def resident_bytes(self) -> int:
-        """Return the resident memory."""
-        pages = Path(f"/proc/{self.child.pid}/statm").read_text().split()[1]
-        return int(pages) * os.sysconf("SC_PAGE_SIZE")
-
     def wait_until_idle(self) -> None:
         """Wait for the end of background work, such as compiling or making keys."""
         while True:
@@ -59,33 +58,33 @@ class Process:
 class Vendor(Process):
     """A node that is the only member of one seal."""
 
-    def __init__(self, stack: ExitStack, program: str, module: Path) -> None:
+    def __init__(self, stack: ExitStack, program: str, module: Path, *flags: str) -> None:
         self.program = program
         self.model = module.stem
         self.home = stack.enter_context(tempfile.TemporaryDirectory())
 
         command = [program, "dev", "--attached", "--listen=127.0.0.1:0", "--log-level=error"]
-        command += [f"--home={self.home}", "--setup-dir="]
+        command += [f"--home={self.home}", "--setup-dir=", *flags]
         super().__init__(stack, command)
         self.url = self.read_url()
         self.run(self.home, "seal", "publish", str(module))
 
-    def run(self, home: str, *arguments: str) -> str:
-        """Run a command with the identity in a home, and return its output."""
-        command = [self.program, *arguments, f"--node={self.url}", f"--home={home}", "--quiet"]
-        return subprocess.check_output(command, text=True)
+    def command(self, home: str, *arguments: str) -> list[str]:
+        """Return a command that addresses this node with the identity in a home."""
+        return [self.program, *arguments, f"--node={self.url}", f"--home={home}", "--quiet"]
 
-    def metric(self, name: str) -> float:
-        """Return the sum of the series with a name."""
-        with closing(http.client.HTTPConnection(urlsplit(self.url).netloc)) as connection:
-            connection.request("GET", "/metrics")
-            text = connection.getresponse().read().decode()
-        return sum(map(float, re.findall(rf"(?m)^{name}\b.* (\S+)$", text)))
+    def run(self, home: str, *arguments: str) -> str:
+        """Run such a command, and return its output."""
+        return subprocess.check_output(self.command(home, *arguments), text=True)
+
+    def address(self, home: str) -> str:
+        """Return the address of the identity in a home."""
+        return str(json.loads(self.run(home, "role", "whoami", "--json"))["address"])
 
     def sell(self) -> str:
         """Give a new buyer a quota, and return its home."""
         home = tempfile.mkdtemp(dir=self.home)
-        address = json.loads(self.run(home, "role", "whoami", "--json"))["address"]
+        address = self.address(home)
         self.run(self.home, "seal", "sell", self.model, address, str(QUOTA), "--allow-copy")
         return home
 
@@ -133,11 +132,30 @@ class Buyer(Process):
         return self.link.up.bytes + self.link.down.bytes if self.link else loopback_bytes()
 
 
-def shared_keys(program: str) -> list[str]:
-    """Return the flags with which the callers of a program's server share keys and blocks."""
-    flag = "--confidential-results"
-    usage = subprocess.check_output([program, "serve", "--help"], text=True)
-    return [flag] if flag in usage else []
+def peak_bytes(pid: int) -> int:
+    """Return the largest resident memory of a process so far, or 0 if it has ended."""
+    match = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())
+    return 1024 * int(match[1]) if match else 0
+
+
+def run_to_end(command: list[str]) -> tuple[float, int]:
+    """Run a command, and return its CPU time with that of its children, and its peak memory."""
+    with (
+        subprocess.Popen(command, stdout=subprocess.DEVNULL) as child,
+        ThreadPoolExecutor() as pool,
+    ):
+        # The peak in the child's rusage would begin at the size of this interpreter.
+        peak = 0
+        end = pool.submit(os.waitid, os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
+        while not wait([end], timeout=0.05).done:
+            peak = max(peak, peak_bytes(child.pid))
+
+        _, status, usage = os.wait4(child.pid, 0)
+        child.returncode = os.waitstatus_to_exitcode(status)
+
+    if child.returncode:
+        raise subprocess.CalledProcessError(child.returncode, command)
+    return usage.ru_utime + usage.ru_stime, peak
 
 
 def loopback_bytes() -> int:

@@ -1,4 +1,4 @@
-"""Measure SecretFlow's SPU for measure.py, which runs this script with that package's interpreter.
+"""Measure SecretFlow's SPU for compare.py, which runs this script with that package's interpreter.
 
 usage: spu_peer.py ROWS.npz RESULTS.json
 
@@ -223,7 +223,7 @@ def measure(model: Any, table: Any, rows: int, *, public_splits: bool) -> dict[s
 
 def main(source: str, output: str) -> None:
     """Train default XGBoost on the rows in source, and write the results."""
-    x, y, rest, _ = np.load(source).values()
+    x, y, rest = np.load(source).values()
     model = XGBClassifier(n_jobs=1, random_state=3).fit(x, y)
 
     results: dict[str, Any] = {"version": version("spu")}

@@ -24,6 +24,13 @@ MODELS = [
 RATIOS = [("Amount", "Price"), ("Expenses", "Income"), ("Amount", "Time"), ("Amount", "Income")]
 
 
+class Part(NamedTuple):
+    """Some rows of a table, and their targets."""
+
+    x: pd.DataFrame
+    y: Any
+
+
 class Trained(NamedTuple):
     """A model, the rows and targets for its export, and rows that it has not seen."""
 
@@ -80,14 +87,22 @@ def untrained(library: str, *, regression: bool, **settings: Any) -> Any:
     return getattr(module, prefix + kind)(**quiet, **settings)
 
 
-def train(directory: Path, name: str, **settings: Any) -> Trained:
-    """Train one of MODELS on three fifths of its table, or on 2,400 rows of spambase."""
-    data, library = name.split("-")
-    table = read(directory, data).sample(frac=1, random_state=1, ignore_index=True)
+def split(directory: Path, name: str) -> list[Part]:
+    """Return a table's rows for training, for the export, and the rest.
+
+    Training gets three fifths of them, or 2,400 rows of spambase.
+    """
+    table = read(directory, name).sample(frac=1, random_state=1, ignore_index=True)
     x, y = table.iloc[:, :-1].astype(float), table.iloc[:, -1].to_numpy()
 
-    count = 2400 if data == "spambase" else len(table) * 3 // 5
-    model = untrained(library, regression=data == "ames", **settings).fit(x[:count], y[:count])
+    count = 2400 if name == "spambase" else len(table) * 3 // 5
+    parts = slice(count), slice(count, count + EXPORT_ROWS), slice(count + EXPORT_ROWS, None)
+    return [Part(x[part], y[part]) for part in parts]
 
-    known = slice(count, count + EXPORT_ROWS)
-    return Trained(model, x[known], y[known], x[known.stop :])
+
+def train(directory: Path, name: str, **settings: Any) -> Trained:
+    """Train one of MODELS."""
+    data, library = name.split("-")
+    training, known, unseen = split(directory, data)
+    model = untrained(library, regression=data == "ames", **settings).fit(*training)
+    return Trained(model, known.x, known.y, unseen.x)

@@ -1,9 +1,9 @@
-"""Score a table with a logistic regression in TenSEAL, for releases.py.
+"""Score a table with a logistic regression in TenSEAL, for compare.py.
 
 usage: tenseal_peer.py MODEL.json ROWS.csv SCORES.csv
 
 MODEL.json has the "weights" of the raw columns and the "intercept". The script writes each row's
-probability, and prints the CPU seconds and the traffic of the whole table as JSON.
+probability, and prints the CPU seconds and the traffic of one row as JSON.
 
 It is tuned for speed: one column fills a ciphertext, so the vendor needs no keys, and one prime
 holds a product without rescaling. The answer is not blinded, so the buyer can solve it for the
@@ -135,7 +135,8 @@ def main(model: str, source: str, output: str) -> None:
         np.savetxt(output, 1 / (1 + np.exp(-np.array(logits))), fmt="%.9g")
         buyer_seconds = time.process_time() - start - vendor_seconds
 
-    costs = {"client": buyer_seconds, "node": vendor_seconds, "traffic": traffic}
+    totals = {"client_s": buyer_seconds, "node_s": vendor_seconds, "bytes": traffic}
+    costs = {key: total / len(rows) for key, total in totals.items()}
     print(json.dumps({"version": version("tenseal"), **costs}))
 
 

@@ -12,8 +12,6 @@ from sklearn.ensemble import RandomForestClassifier
 
 import survey
 
-CHECKOUT = Path(__file__).resolve().parents[3]
-
 
 def chains(model, depth):
     """Train a model on alternating labels, which makes every tree a chain of that depth."""
@@ -38,7 +36,7 @@ class LongBlockTest(unittest.TestCase):
         settings = {"n_estimators": 1, "num_leaves": 32, "min_child_samples": 1, "verbose": -1}
         trained = chains(lightgbm.LGBMClassifier(**settings), 31)
         self.assertEqual(trained.model.booster_.trees_to_dataframe().node_depth.max() - 1, 31)
-        with long_blocks.sealed(CHECKOUT, trained) as (model, report):
+        with long_blocks.sealed(trained) as (model, report):
             self.assertEqual(report["long"]["levels"], 9)
             self.check(model, trained, report)
 
@@ -46,7 +44,7 @@ class LongBlockTest(unittest.TestCase):
         """A random forest compares keys of 32 bits."""
         trained = chains(RandomForestClassifier(1, bootstrap=False, random_state=0), 63)
         self.assertEqual(trained.model.estimators_[0].get_depth(), 63)
-        with long_blocks.sealed(CHECKOUT, trained) as (model, report):
+        with long_blocks.sealed(trained) as (model, report):
             self.assertEqual(report["long"]["levels"], 9)
             self.check(model, trained, report)
 
@@ -56,7 +54,7 @@ class LongBlockTest(unittest.TestCase):
         trained = survey.train(Path(os.environ["DATA"]), "floats30-lightgbm", **deep)
 
         # Without --memory-bytes, a node's garbage may grow as large as all Plans that it keeps.
-        with long_blocks.sealed(CHECKOUT, trained, GOGC="10") as (model, report):
+        with long_blocks.sealed(trained, GOGC="10") as (model, report):
             self.assertGreater(report["long"]["upload_bytes"], 5e9)
 
             # The first call makes the member prepare the Plan for one row, which it keeps.
