@@ -176,7 +176,9 @@ def measure_model(name: str, options: argparse.Namespace, directory: Path) -> li
         sides = [Side(stack, options.program, model, mode) for mode in ("never", "always")]
         for case in cases:
             for side, count in zip(sides, case.calls, strict=True):
-                lines.append([case.title if side is sides[0] else "", *cells(side.run(case, count))])
+                lines.append(
+                    [case.title if side is sides[0] else "", *cells(side.run(case, count))]
+                )
                 print(" | ".join(lines[-1]), file=sys.stderr)
     return lines
 

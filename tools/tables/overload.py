@@ -55,7 +55,12 @@ class Bench:
         cluster = self.cluster
         server = Daemon(stack, cluster.directory, "server", tls=False)
         server.variables = {"CERBERUS_API_KEY": API_KEY}
-        server.command = [str(Path(self.options.program).resolve()), "serve", self.model.name, *flags]
+        server.command = [
+            str(Path(self.options.program).resolve()),
+            "serve",
+            self.model.name,
+            *flags,
+        ]
         server.command += [f"--listen={server.address}", f"--node={cluster.urls}"]
         server.command += [f"--home=server{server.port}", "--identity=buyer/identity.key"]
         server.command += ["--max-price=1", f"--budget={QUOTA}", SHARED_KEYS]

@@ -1,10 +1,12 @@
 """A vendor's node and a buyer's `cerberus serve`, with their CPU time and memory, on Linux."""
 
+import gzip
 import http.client
 import json
 import os
 import re
 import secrets
+import shutil
 import subprocess
 import tempfile
 import time
@@ -65,6 +67,7 @@ class Vendor(Process):
 
         command = [program, "dev", "--attached", "--listen=127.0.0.1:0", "--log-level=error"]
         command += [f"--home={self.home}", "--setup-dir=", *flags]
+        command.append(f"--brains={one_brain(Path(self.home))}")
         super().__init__(stack, command)
         self.url = self.read_url()
         self.run(self.home, "seal", "publish", str(module))
@@ -130,6 +133,17 @@ class Buyer(Process):
     def traffic(self) -> int:
         """Return the bytes so far on the link, or without one on loopback."""
         return self.link.up.bytes + self.link.down.bytes if self.link else loopback_bytes()
+
+
+def one_brain(parent: Path) -> Path:
+    """Return a new directory with one shipped Brain, so that a node need not compile them all."""
+    source = Path(__file__).resolve().parents[2] / "plugins" / "digits"
+    directory = Path(tempfile.mkdtemp(dir=parent))
+
+    module = gzip.decompress((source / "module.wasm.gz").read_bytes())
+    (directory / "digits.wasm").write_bytes(module)
+    shutil.copy(source / "model.bin", directory / "digits.model")
+    return directory
 
 
 def peak_bytes(pid: int) -> int:

@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-import cerberus_host as cerberus
 import numpy as np
 import pandas as pd
 import serving
 
+import cerberus_host as cerberus
 import survey
 
 MEMORY_FLAG = "--seal-memory-bytes=12GB"
