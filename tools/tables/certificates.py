@@ -38,7 +38,7 @@ def certify(vendor: Vendor, model: Sample, rows: int) -> list[str]:
 
     challenge = ["seal", "challenge", model.name, "rows.csv", "scores.csv", "--all", "--yes"]
     request, certificate = f"{model.name}.request", f"{model.name}.certificate"
-    prove = ["seal", "prove", request, f"--requester={vendor.address(home)}"]
+    prove = ["seal", "prove", request, f"--requester={vendor.address(home)}", "--yes"]
     verify = ["verify", certificate, "--rows=rows.csv", "--scores=scores.csv"]
 
     cells = [str(rows), timed(vendor.command(home, *challenge)), size(request)]
