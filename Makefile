@@ -497,8 +497,8 @@ gpu-check: ## Pack the check of a GPU into bin/gpu-check.tar.xz, and run it if t
 	@tools/gpu-check.sh $(if $(SHORT),-short)
 
 .PHONY: bench
-bench: build ## Measure the engine and the compiler, and write their files in docs/benchmarks
-	bin/cerberus bench --record docs/benchmarks
+bench: build ## Measure the engine and the compiler
+	bin/cerberus bench
 
 PEERS     := tools/peers
 PEERS_ENV := bin/peers-env
@@ -524,7 +524,7 @@ bench-peers: $(PEERS_ENV)/openfhe/installed $(PEERS_ENV)/seal/installed ## Compa
 bench-peers-bootstrap: $(PEERS_ENV)/openfhe/installed ## Compare and record only bootstrapping
 	go run ./$(PEERS) -environments $(PEERS_ENV) -record docs/benchmarks -params ''
 
-bench-%: build ## Measure one area, such as fhe or import, and write nothing
+bench-%: build ## Measure one area, such as fhe or import
 	bin/cerberus bench $*
 
 .PHONY: eval

@@ -34,7 +34,7 @@ type Import struct {
 	// Layers are those of a network with several.
 	Layers []Layer `json:"layers,omitempty"`
 	// PublishedLeastMS and PublishedMostMS are what others published for models of this kind; 0 for
-	// nothing. README.md of docs/benchmarks has the sources.
+	// nothing. docs/benchmarks/public.md has the sources.
 	PublishedLeastMS float64 `json:"published_least_ms,omitempty"`
 	PublishedMostMS  float64 `json:"published_most_ms,omitempty"`
 	// Suite is set for a network with the shape of the suite's.

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from daemons import PATIENCE, Daemon, wait_for
-from formulas import Formula, Row
+from formulas import ROOT, Formula, Row
 
 SCORE = "/cerberus.score.v1.ScoreService/Score"
 
@@ -64,10 +64,10 @@ class Provers:
             raise RuntimeError(f"cerberus {' '.join(arguments)}: {done.stderr.decode()}")
         return done.stdout.decode()
 
-    def register(self, formula: Formula, source: Path) -> None:
-        """Build a Brain from a source tree of the program's version, and activate it."""
+    def register(self, formula: Formula) -> None:
+        """Build a Brain, and activate it."""
         module = f"{formula.name}.wasm"
-        self.run("brain", "build", str(source.resolve() / formula.directory), "-o", module)
+        self.run("brain", "build", str(ROOT / formula.directory), "-o", module)
         self.run("brain", "register", module, "--activate")
 
     def admit(self, home: str) -> None:

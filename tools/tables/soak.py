@@ -18,7 +18,7 @@ from pathlib import Path
 
 import present
 from daemons import PATIENCE, workspace
-from formulas import LOAN, ROOT
+from formulas import LOAN
 from provers import Call, Provers, Server
 
 NODES = 3
@@ -52,6 +52,11 @@ class Disks:
             options = f"size={megabytes}000000,mode=700"
             subprocess.run(["mount", "-t", "tmpfs", "-o", options, "tmpfs", path], check=True)
             stack.callback(subprocess.check_call, ["umount", str(path)])
+
+    def written_bytes(self) -> int:
+        """Return the size of all blobs that have been seen so far."""
+        # The copy is atomic, whereas the watching thread could disturb an iteration.
+        return sum(self.written.copy().values())
 
     def watch(self, stop: threading.Event) -> None:
         """Sample the disks until an event is set. Blobs that live for a shorter time are missed."""
@@ -100,11 +105,11 @@ def soak(options: argparse.Namespace, stack: ExitStack) -> tuple[list[Call], dic
     """Run the service, and return its calls and its costs."""
     directory = stack.enter_context(workspace())
     disks = Disks(stack, directory, options.disk_mb)
-    flags = [f"--disk-floor-bytes={options.disk_mb // 10}MB", *options.node_flag]
+    flags = [f"--disk-floor-bytes={options.disk_mb // 10}MB"]
     provers = Provers(stack, directory, options.program, NODES, flags)
-    provers.register(LOAN, ROOT)
+    provers.register(LOAN)
     provers.admit("client")
-    server = Server(provers, "client", LOAN, *options.serve_flag)
+    server = Server(provers, "client", LOAN)
 
     seconds = 60 * options.minutes
     stop = threading.Event()
@@ -117,8 +122,8 @@ def soak(options: argparse.Namespace, stack: ExitStack) -> tuple[list[Call], dic
 
             # Costs are counted in the second half, because a restart resets a node's counters.
             start, cpu, proofs = time.monotonic(), provers.cpu_seconds(), provers.proofs()
-            served = server.cpu_seconds()
-            calls += load(server, seconds / 2)
+            served, written = server.cpu_seconds(), disks.written_bytes()
+            later = load(server, seconds / 2)
         finally:
             stop.set()
         watching.result()
@@ -128,11 +133,14 @@ def soak(options: argparse.Namespace, stack: ExitStack) -> tuple[list[Call], dic
     for daemon in (*provers.nodes, server):
         daemon.check_alive()
 
-    fills = sum(disks.written.values()) / (NODES * options.disk_mb * 1e6)
-    return calls, {
+    fills = disks.written_bytes() / (NODES * options.disk_mb * 1e6)
+    written = disks.written_bytes() - written
+    return calls + later, {
         "blobs written, in multiples of the disks": f"{fills:.1f}",
         "fullest disk": f"{disks.fullest / 1e6:.0f} of {options.disk_mb} MB",
+        "calls a minute": present.rough(60 * len(later) / elapsed),
         "proofs a minute": present.rough(60 * proofs / elapsed),
+        "blobs written for each proof": f"{present.rough(written / proofs / 1e6)} MB",
         "nodes' cores": present.rough(cpu / elapsed),
         "server's cores": present.rough((server.cpu_seconds() - served) / elapsed),
         "peak memory of a node": f"{max(n.peak_bytes() for n in provers.nodes) / 1e6:,.0f} MB",
@@ -146,8 +154,7 @@ def main() -> None:
     parser.add_argument("program", type=Path, help="the cerberus to run")
     parser.add_argument("--minutes", type=float, default=20)
     parser.add_argument("--disk-mb", type=int, default=70, help="the size of each node's disk")
-    parser.add_argument("--node-flag", action="append", default=[])
-    parser.add_argument("--serve-flag", action="append", default=[])
+    parser.add_argument("--page", type=Path, help="a page whose table is to be replaced")
     options = parser.parse_args()
 
     with ExitStack() as stack:
@@ -167,12 +174,16 @@ def main() -> None:
             "largest share of a stated error": present.rough(max(call.error for call in calls)),
             "longest time without an answer": present.duration(silence),
         }
-        print(present.table("figure | value", [list(row) for row in (figures | costs).items()]))
+        table = present.table("figure | value", [list(row) for row in (figures | costs).items()])
+        print(table)
         for message, count in failures.most_common(5):
             print(f"{count} failed with {message}")
 
         if silence > SILENCE_MAX:
             raise RuntimeError("the service stopped")
+
+    if options.page:
+        present.update(options.page, disks=table)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ import tempfile
 import time
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import present
 from serving import Process
@@ -18,6 +18,9 @@ ROOT = Path(__file__).resolve().parents[2]
 
 # The processes that are timed for each kind of check.
 QUESTIONS = 9
+
+# The values of --attest, with their titles.
+CHECKS = {"wait": "a proof", "rerun": "a rerun", "none": "nothing"}
 
 
 class Brain(NamedTuple):
@@ -62,7 +65,7 @@ class Node(Process):
         if not self.build["live"]:
             raise RuntimeError(f"{name} was not built: {self.build['problem']}")
 
-    def ask(self, attest: str) -> dict[str, Any]:
+    def ask(self, attest: str) -> dict[str, float]:
         """Ask in a new process, check the answer, and return its costs in seconds and bytes."""
         brain = BRAINS[self.name]
         command = [*self.command, "ask", self.name, *brain.request.split(), f"--attest={attest}"]
@@ -87,50 +90,53 @@ class Node(Process):
         }
 
 
-def measure(program: str, name: str) -> dict[str, str]:
-    """Return the figures of one Brain."""
+def measure(program: str, name: str) -> tuple[list[list[str]], list[str]]:
+    """Return the rows of one Brain in the table of answers, and its row in that of the steps."""
     with ExitStack() as stack:
         node = Node(stack, program, name)
         first = node.ask("wait")
-        turns = [(node.ask("none"), node.ask("wait")) for _ in range(QUESTIONS)]
 
-    unproven, proven = (
-        {key: statistics.median(costs[key] for costs in samples) for key in first}
-        for samples in zip(*turns, strict=True)
-    )
+        # The checks take turns, because a machine's speed drifts.
+        turns = [{attest: node.ask(attest) for attest in CHECKS} for _ in range(QUESTIONS)]
 
-    plan = node.build["plans"][0]
-    figures = {
-        "build, check and activate": present.duration(node.build["ms"] / 1e3),
-        "steps before squeezing": f"{plan['baseline_steps']:,.0f}",
-        "steps after squeezing": f"{plan['steps']:,.0f}",
-        "first proven answer": present.duration(first["elapsed"]),
-    }
-    for title, costs in (("without a proof", unproven), ("with a proof", proven)):
-        figures[f"answer {title}"] = present.duration(costs["elapsed"])
-        figures[f"node's CPU time {title}"] = present.duration(costs["node"])
-        figures[f"client's CPU time {title}"] = present.duration(costs["client"])
-        figures[f"traffic {title}"] = f"{present.rough(costs['traffic'] / 1e6)} MB"
+    def median(attest: str, key: str) -> float:
+        return statistics.median(turn[attest][key] for turn in turns)
 
-    figures["prove"] = present.duration(proven["prove"])
-    figures["verify"] = present.duration(proven["verify"])
-    return figures
+    answers = [
+        [
+            "" if i else f"`{name}`",
+            title,
+            *(present.duration(median(attest, key)) for key in ("elapsed", "node", "client")),
+            f"{present.rough(median(attest, 'traffic') / 1e6)} MB",
+        ]
+        for i, (attest, title) in enumerate(CHECKS.items())
+    ]
+
+    seconds = [node.build["ms"] / 1e3, first["elapsed"]]
+    seconds += [median("wait", "prove"), median("wait", "verify")]
+    return answers, [f"`{name}`", *map(present.duration, seconds)]
 
 
 def main() -> None:
-    """Measure all Brains, and print their table."""
+    """Measure all Brains, and print their tables."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the cerberus to measure")
-    parser.add_argument("--page", type=Path, help="a page whose table is to be replaced")
+    parser.add_argument("--page", type=Path, help="a page whose tables are to be replaced")
     options = parser.parse_args()
 
-    columns = [measure(options.program, name) for name in BRAINS]
-    rows = [[title, *(column[title] for column in columns)] for title in columns[0]]
-    table = present.table(" | ".join(["figure", *(f"`{name}`" for name in BRAINS)]), rows)
+    figures = [measure(options.program, name) for name in BRAINS]
+    answers = present.table(
+        "Brain | checked by | latency | node's CPU time | client's CPU time | traffic",
+        [row for rows, _ in figures for row in rows],
+    )
+    steps = present.table(
+        "Brain | build, check and activate | first proven answer | prove | verify",
+        [row for _, row in figures],
+    )
 
-    print(table)
+    print(answers, steps, sep="\n")
     if options.page:
-        present.update(options.page, written=table)
+        present.update(options.page, answers=answers, steps=steps)
 
 
 if __name__ == "__main__":
