@@ -1,5 +1,5 @@
-// Package benchfile defines the format of the result files in docs/benchmarks. A file holds the
-// measurements of one area, with the machine and the date.
+// Package benchfile defines the format of the files that `cerberus bench` and tools/peers record.
+// A file holds the measurements of one area, with the machine and the date.
 //
 // [New] creates a [File], [Table.Add] adds a [Row], [Table.Print] prints the table and
 // [Table.Write] saves it. [NewComparison] creates a table whose rows, of type [Operation], compare

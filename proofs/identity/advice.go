@@ -38,7 +38,7 @@ func (a Advice) Word() string {
 	}
 }
 
-// The prices, fitted to the table of release 0.8.0's `cerberus bench proofs`.
+// The prices, fitted to measured times of verifying proofs and of rerunning their Plans.
 const (
 	// butterflyPs is a butterfly of the reference engine's transform, in picoseconds, and
 	// wordPs any other operation on a residue.

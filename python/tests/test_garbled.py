@@ -139,6 +139,7 @@ class FeaturesTest(Case):
 
     def test_categories_and_classes(self):
         """The trees test sets of categories, and have four scores."""
+        # These are M. Kuhn and K. Johnson's jobs: hpc_data of the R package modeldata.
         X, y = read("tables/hpc.csv")
         model = lightgbm.LGBMClassifier(verbose=-1, **SMALL).fit(X[TRAIN], y[TRAIN])
         self.seal("classes", model, X, y)

@@ -27,7 +27,7 @@ func New(env *cli.Env) *cobra.Command {
 		Use:   "bench [" + strings.Join(bench.Areas(), "|") + "]...",
 		Short: "Run benchmarks on this machine",
 		Example: "  cerberus bench fhe\n" +
-			"  cerberus bench --record docs/benchmarks",
+			"  cerberus bench --record results",
 		Long:      benchLong,
 		Hidden:    true,
 		ValidArgs: bench.Areas(),
