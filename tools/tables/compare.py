@@ -1,6 +1,7 @@
 """Measure a peer on the models and rows of measure.py, whose requirements this script has.
 
-It adds its figures to tables.json, and writes them into sealed.md.
+It adds its figures to tables.json, and writes them into sealed.md. It then exits with 1 if a score
+of TenSEAL was wrong.
 """
 
 import argparse
@@ -13,7 +14,7 @@ from typing import Any
 import numpy as np
 import present
 import survey
-from measure import LONG_ROWS
+from measure import ERROR_MAX, LONG_ROWS
 from samples import MODELS, compare, train, write_table
 
 
@@ -68,6 +69,9 @@ def main() -> None:
             results = trained_by_peer(command, options.data, Path(directory), titles)
 
     present.record(options.output, options.peer, results)
+
+    if options.peer == "tenseal" and results["error_max"] > ERROR_MAX:
+        raise SystemExit(f"TenSEAL: a probability is off by more than {ERROR_MAX}")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,8 @@
 """Measure the cost and the error of a row in the tables of sealed models.
 
 The script needs an idle Linux machine with 16 GB of free memory, and the packages of `make
-python-env`. It adds its figures to tables.json, and writes them into sealed.md.
+python-env`. It adds its figures to tables.json, and writes them into sealed.md. It then exits
+with 1 if a score was wrong.
 """
 
 import argparse
@@ -21,6 +22,9 @@ LONG_ROWS, SHORT_ROWS = 16_384, 1000
 
 # These models are cheap enough to score each table three times.
 REPEATED = {"linear", "small", "xgb"}
+
+# A probability with a larger error is wrong. The network approximates its activations.
+ERROR_MAX, NETWORK_ERROR_MAX = 0.003, 0.02
 
 Costs = dict[str, float]
 
@@ -96,6 +100,7 @@ def main() -> None:
     add("--models", type=Path, help="a directory that keeps the exported models")
     options = parser.parse_args()
 
+    wrong = []
     with tempfile.TemporaryDirectory() as temporary:
         directory = options.models or Path(temporary)
         for name in options.cases:
@@ -103,9 +108,16 @@ def main() -> None:
             tables = measure(options.program, model, options.rows)
             present.record(options.output, "cerberus", {model.title: tables})
 
+            limit = NETWORK_ERROR_MAX if name == "network" else ERROR_MAX
+            if any(table["error_max"] > limit for table in tables):
+                wrong.append(f"{model.title}: a probability is off by more than {limit}")
+
             if name == "reasons":
                 report = json.loads((directory / name / "report.json").read_text())
                 present.record(options.output, "reasons", report["sealed"]["reasons"])
+
+    if wrong:
+        raise SystemExit("\n".join(wrong))
 
 
 if __name__ == "__main__":

@@ -101,8 +101,8 @@ def load(server: Server, seconds: float) -> list[Call]:
     return [future.result() for future in futures]
 
 
-def soak(options: argparse.Namespace, stack: ExitStack) -> tuple[list[Call], dict[str, str]]:
-    """Run the service, and return its calls and its costs."""
+def soak(options: argparse.Namespace, stack: ExitStack) -> tuple[list[Call], float, dict[str, str]]:
+    """Run the service, and return its calls, its blobs in multiples of the disks, and its costs."""
     directory = stack.enter_context(workspace())
     disks = Disks(stack, directory, options.disk_mb)
     flags = [f"--disk-floor-bytes={options.disk_mb // 10}MB"]
@@ -135,7 +135,7 @@ def soak(options: argparse.Namespace, stack: ExitStack) -> tuple[list[Call], dic
 
     fills = disks.written_bytes() / (NODES * options.disk_mb * 1e6)
     written = disks.written_bytes() - written
-    return calls + later, {
+    costs = {
         "blobs written, in multiples of the disks": f"{fills:.1f}",
         "fullest disk": f"{disks.fullest / 1e6:.0f} of {options.disk_mb} MB",
         "calls a minute": present.rough(60 * len(later) / elapsed),
@@ -146,10 +146,11 @@ def soak(options: argparse.Namespace, stack: ExitStack) -> tuple[list[Call], dic
         "peak memory of a node": f"{max(n.peak_bytes() for n in provers.nodes) / 1e6:,.0f} MB",
         "peak memory of the server": f"{server.peak_bytes() / 1e6:,.0f} MB",
     }
+    return calls + later, fills, costs
 
 
 def main() -> None:
-    """Print the figures, and fail if an answer was wrong or the service stopped."""
+    """Print the figures, and fail for a wrong answer, a stopped service or too few blobs."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path, help="the cerberus to run")
     parser.add_argument("--minutes", type=float, default=20)
@@ -158,7 +159,7 @@ def main() -> None:
     options = parser.parse_args()
 
     with ExitStack() as stack:
-        calls, costs = soak(options, stack)
+        calls, fills, costs = soak(options, stack)
 
         statuses = Counter(call.status for call in calls)
         answers = sorted(call.end for call in calls if call.status == 200)
@@ -184,6 +185,9 @@ def main() -> None:
 
     if options.page:
         present.update(options.page, disks=table)
+
+    if fills <= 1:
+        raise SystemExit("all blobs would have fitted on the disks; raise --minutes")
 
 
 if __name__ == "__main__":
