@@ -61,7 +61,6 @@ http {{
 class Invoice(NamedTuple):
     """The totals that the cluster has booked for a model."""
 
-    receipts: int
     rows: int
     units: Decimal
 
@@ -69,7 +68,7 @@ class Invoice(NamedTuple):
 class Cluster:
     """Nodes that are the members of every seal, and a buyer with a quota for each.
 
-    A legacy program is a release without vendors' clusters, shared replies and /readyz for serve.
+    A legacy program is a release without vendors' clusters.
     """
 
     def __init__(
@@ -188,8 +187,8 @@ class Cluster:
         export = self.run("account", "export", "--by=payer,brain")
         for line in csv.DictReader(export.splitlines()):
             if line["payer"] == self.buyer and line["brain"] == model.name:
-                return Invoice(int(line["questions"]), int(line["rows"]), Decimal(line["price"]))
-        return Invoice(0, 0, Decimal(0))
+                return Invoice(int(line["rows"]), Decimal(line["price"]))
+        return Invoice(0, Decimal(0))
 
     def counted(self, model: Sample) -> int:
         """Return the rows that the members have counted against the buyer's quota."""
@@ -210,7 +209,6 @@ class Deployment:
     ) -> None:
         """Start the replicas with a current program, or else with that of the cluster."""
         self.program = program or cluster.program
-        self.legacy = cluster.legacy and not program
         self.cluster = cluster
         self.models = models
         for model in models:
@@ -242,8 +240,7 @@ class Deployment:
         command += [f"--home={replica.name}", "--identity=buyer/identity.key"]
         command += [f"--node={cluster.urls}", f"--author={cluster.author}"]
         command += ["--max-price=1", f"--budget={QUOTA}"]
-        if not self.legacy:
-            command.append(f"--replies=redis://{self.redis.address}")
+        command.append(f"--replies=redis://{self.redis.address}")
         return command
 
     def restore(self) -> None:
@@ -256,7 +253,7 @@ class Deployment:
         for server in servers:
             server.start()
         for server in servers:
-            server.wait_until_ready("/ping" if self.legacy else "/readyz")
+            server.wait_until_ready("/readyz")
 
     def losses(self, model: Sample) -> list[dict[str, Any]]:
         """Return the log records of a model's losses, from all incarnations of the replicas."""
