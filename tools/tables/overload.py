@@ -148,7 +148,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--loads", type=float, nargs="+", default=[2, 5], help="multiples of the capacity")
     add("--seconds", type=float, default=25, help="the duration of each measurement")
     add("--models", type=Path, help="a directory that keeps the exported models")
-    add("--page", type=Path, help="a page whose table for links, or for CPUs, is to be replaced")
+    add("--page", type=Path, help="a page whose table for limited links is to be replaced")
     return parser.parse_args()
 
 
@@ -172,7 +172,7 @@ def main() -> None:
     table = present.table(" | ".join(loads[0]), [list(figures.values()) for figures in loads])
     print(table)
     if options.page:
-        present.update(options.page, **{"links" if options.mbit else "cpus": table})
+        present.update(options.page, links=table)
 
 
 if __name__ == "__main__":
