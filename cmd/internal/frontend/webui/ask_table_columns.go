@@ -156,8 +156,8 @@ func (t *table) freeInputs() []string {
 }
 
 // describeColumns makes a control for each family and each other column. The members of an unused
-// family have their own too, while a single value lacks a column. So do those of a used one, if they
-// do not fit its array or have been set aside.
+// family have their own too, while a single value lacks a column. So do those of a used one, if
+// they do not fit its array or have been set aside.
 func (s *Server) describeColumns(lang string, t *table, p client.Problem, view *tableView) {
 	h, free := t.header, t.freeInputs()
 	arrays := slices.DeleteFunc(slices.Clone(free), func(input string) bool {
