@@ -33,7 +33,7 @@ type Imports = Table[Import]
 // Peers compares FHE libraries, with a [Peer] for each library, operation and ring.
 type Peers = Table[Peer]
 
-// Table is what one area measured. Its JSON form is that of a recorded file.
+// Table holds the results of one area of benchmarks. The flag --record writes it as JSON.
 type Table[R Kind] struct {
 	// Area is one word, unique among the files.
 	Area string `json:"area"`

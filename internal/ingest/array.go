@@ -61,7 +61,7 @@ var (
 		`(?s)^(?:\w+\.)?(?:array|tensor)\(\s*(\[.*\])\s*(?:,\s*\w+=[^\[\]]*)?\)$`)
 	// groupMark matches a thousands separator that [narrow] would turn into a plain space.
 	groupMark = regexp.MustCompile(`(\d)[` + groupMarks + `](\d{3})`)
-	// paddedGroup matches the end of 1,000 or 1,050, which nobody writes for an element.
+	// paddedGroup matches a thousands separator before a leading zero, as in 1,000 or 1,050.
 	paddedGroup = regexp.MustCompile(`\d,0\d\d`)
 	// splitDigits matches an element with a space or an apostrophe between its digits.
 	splitDigits = regexp.MustCompile(`^[-+.\d]+[ "]+[-+.\d]`)
